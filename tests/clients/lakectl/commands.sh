@@ -112,6 +112,11 @@ runs '' "$BRAID" pull theirs
 diff -r -x .lakefs_ref.yaml ours theirs
 runs 'No diff found' lakectl local status theirs
 
+# lakectl would commit the files that a partial working copy lacks as deleted.
+runs 'at ' "$BRAID" clone braid://lake/main/folder/ some --exclude new
+fails 'malformed lakefs URI' lakectl local commit some -m 'from lakectl'
+runs 'lakectl' "$BRAID" cat braid://lake/main/folder/new
+
 runs '' lakectl branch-protect add lakefs://lake 'main'
 runs 'main' lakectl branch-protect list lakefs://lake
 fails 'protected branch' lakectl commit lakefs://lake/main -m no

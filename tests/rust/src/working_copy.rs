@@ -11,6 +11,7 @@ mod merging;
 mod model;
 mod own_files;
 mod recovering;
+mod selecting;
 mod sources;
 mod starting;
 mod uncovering;
@@ -219,7 +220,7 @@ impl Ended {
     }
 }
 
-/// Returns a folder's files and their contents, except the link file.
+/// Returns a folder's files and their contents, except the link file and the selection.
 fn files(folder: &Path) -> Vec<(String, String)> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_owned()];
@@ -228,7 +229,10 @@ fn files(folder: &Path) -> Vec<(String, String)> {
             let path = entry.path();
             match path.is_dir() {
                 true => folders.push(path),
-                false if entry.file_name() == ".lakefs_ref.yaml" => {}
+                false
+                    if [".lakefs_ref.yaml", ".braid-selection"]
+                        .iter()
+                        .any(|name| entry.file_name() == *name) => {}
                 false => {
                     let name = path.strip_prefix(folder).unwrap().to_str().unwrap().to_owned();
                     files.push((name, fs::read_to_string(&path).unwrap()));

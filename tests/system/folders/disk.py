@@ -14,6 +14,7 @@ RULES = ".braidignore"
 HELD_BACK = ".braid-held-back"
 OWN_NAMES = {
     "link file": re.compile(r"(^|/)\.lakefs_ref\.yaml(/|$)", re.IGNORECASE),
+    "selection": re.compile(r"(^|/)\.braid-selection(/|$)", re.IGNORECASE),
     "unfinished download": re.compile(r"(^|/)\.braid-[0-9a-f]{16}\.part(/|$)"),
     "list of held-back files": re.compile(r"(^|/)\.braid-held-back(/|$)", re.IGNORECASE),
     "index": re.compile(r"/braid/working-copies/"),

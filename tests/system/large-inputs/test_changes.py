@@ -115,7 +115,16 @@ def test_pipe_in_a_transaction(lake, fs, branch):
 # Working copies
 
 
-@exercises("braid init", "braid status", "braid diff", "braid commit", "braid pull", "braid reset", "braid checkout")
+@exercises(
+    "braid init",
+    "braid status",
+    "braid diff",
+    "braid commit",
+    "braid select",
+    "braid pull",
+    "braid reset",
+    "braid checkout",
+)
 def test_a_working_copy(lake, branch, folder):
     def list_changes(line):
         return select("path", lake.read_slowly(line, cwd=folder))
@@ -126,6 +135,10 @@ def test_a_working_copy(lake, branch, folder):
     assert_same(list_changes("diff ."), NAMES)
     lake.read_slowly("commit -m Old", cwd=folder)
     assert_same(lake.find_checksums("lake", f"{branch}@"), checksums_of("old"))
+    lake.read_slowly("select --exclude=*", cwd=folder)
+    assert list(read_files(folder)) == [".braid-selection"]
+    lake.read_slowly("select --all", cwd=folder)
+    assert_same(read_files(folder), files_of("old"))
 
     lake.grpc.call("Merge", source="new", destination=branch, strategy="MERGE_STRATEGY_SOURCE_WINS")
     assert_same(list_changes("status --remote"), NAMES)

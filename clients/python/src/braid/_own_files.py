@@ -14,6 +14,7 @@ HELD_BACK_FILE = ".braid-held-back"
 # The ends of absolute paths.
 _ENDS = {
     "the link file of a working copy": f"(?ai:{re.escape(LINK_FILE)})",
+    "the selection of a working copy": r"(?ai:\.braid-selection)",
     "an unfinished download": r"\.braid-[0-9a-fA-F]{16}\.part",
     "a list of files that are held back": f"(?ai:{re.escape(HELD_BACK_FILE)})",
     "the index of a working copy": "braid/working-copies/[0-9a-fA-F]{64}",

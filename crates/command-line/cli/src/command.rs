@@ -7,8 +7,8 @@ use crate::commands::{
     admin, apply, attr, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit,
     commit_set, completion, consumer, contains, cp, diff, du, dump, erase, find, fsck, gc, get, grant, group,
     import, info, init, job, log, login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put,
-    reflog, repo, reset, restore, revert, rm, secret, show, stat, status, table, tag, token, user, warm,
-    watch, webhook, whoami,
+    reflog, repo, reset, restore, revert, rm, secret, select, show, stat, status, table, tag, token, user,
+    warm, watch, webhook, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -81,6 +81,8 @@ pub enum Command {
     Pull(pull::Pull),
     /// Switch a working copy to another branch, tag or commit
     Checkout(checkout::Checkout),
+    /// Show or change which files a working copy has
+    Select(select::Select),
     /// Put files of a working copy back as they were committed
     Reset(reset::Reset),
     /// Commit the changes of a branch or of a working copy
@@ -236,6 +238,7 @@ impl Command {
             Self::Clone(command) => Box::pin(command.run(session)).await,
             Self::Status(command) => Box::pin(command.run(session)).await,
             Self::Pull(command) => Box::pin(command.run(session)).await,
+            Self::Select(command) => Box::pin(command.run(session)).await,
             Self::Checkout(command) => Box::pin(command.run(session)).await,
             Self::Reset(command) => Box::pin(command.run(session)).await,
             Self::Commit(command) => Box::pin(command.run(session)).await,

@@ -5,7 +5,7 @@ use clap::error::{ContextKind, ContextValue, Error};
 use crate::text::{Plain, steers};
 
 /// Commands of Git, DVC, lakectl and the shell that Braid does not have, and what does their work.
-const FOREIGN_COMMANDS: [(&[&str], &str); 11] = [
+const FOREIGN_COMMANDS: [(&[&str], &str); 12] = [
     (&["upload", "push"], "`braid put` uploads; in a working copy, `braid commit` also uploads"),
     (
         &["add", "stage"],
@@ -19,6 +19,7 @@ const FOREIGN_COMMANDS: [(&[&str], &str); 11] = [
         &["rebase"],
         "`braid merge` brings the changes of another branch, and `braid cherry-pick` those of one commit",
     ),
+    (&["sparse-checkout"], "`braid select` chooses the files of a working copy"),
     (&["stash"], "commit the changes to a new branch: `braid checkout -b NAME`, then `braid commit`"),
     (&["mkdir"], "a directory exists once it has an object: use `braid put`"),
     (&["fs"], "the commands for objects have no group: use `braid ls`, `put`, `get`, `cat`, `stat` or `rm`"),

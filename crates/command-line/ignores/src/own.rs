@@ -4,6 +4,8 @@ use std::fmt;
 
 /// Name of the file that marks a folder as a working copy.
 pub const LINK_FILE: &str = ".lakefs_ref.yaml";
+/// Name of the file that says which files a partial working copy has.
+pub const SELECTION_FILE: &str = ".braid-selection";
 /// Name of the list of files that stay out of uploads, although a download has removed the rule that ignored them.
 pub const HELD_FILE: &str = ".braid-held-back";
 /// Name of the file that marks a data folder, if it begins with [`DATA_FOLDER_TITLE`].
@@ -16,6 +18,8 @@ pub const DATA_FOLDER_TITLE: &str = "braid data folder\n";
 pub enum Own {
     /// A [`LINK_FILE`].
     Link,
+    /// A [`SELECTION_FILE`].
+    Selection,
     /// A file that is being written, or that a killed process has left.
     Unfinished,
     /// A [`HELD_FILE`].
@@ -36,6 +40,7 @@ impl Own {
         let digits = name.strip_prefix(".braid-").and_then(|rest| rest.strip_suffix(".part"));
         match name {
             _ if name.eq_ignore_ascii_case(LINK_FILE) => Some(Self::Link),
+            _ if name.eq_ignore_ascii_case(SELECTION_FILE) => Some(Self::Selection),
             _ if name.eq_ignore_ascii_case(HELD_FILE) => Some(Self::HeldList),
             _ => digits.is_some_and(|digits| is_hex(digits, 16)).then_some(Self::Unfinished),
         }
@@ -64,6 +69,7 @@ impl fmt::Display for Own {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Link => "the link file of a working copy",
+            Self::Selection => "the selection of a working copy",
             Self::Unfinished => "an unfinished download",
             Self::HeldList => "the list of files that are held back",
             Self::Index => "the index of a working copy",

@@ -10,13 +10,16 @@ use clap::Args;
 use futures::StreamExt;
 
 use crate::address::{AddressError, RepositoryAddress, TreeAddress, directory};
-use crate::commands::working::update;
+use crate::commands::filters::{Filters, warn_of_unmatched};
+use crate::commands::working::update_or_pull;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{Parallel, refuse_own};
-use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy, is_gone};
+use crate::working_copy::{
+    Access, CLONE, FileSelection, Goal, Link, Prefer, SelectionRule, Source, WorkingCopy,
+};
 
 /// Arguments of `clone`.
 #[derive(Debug, Args)]
@@ -25,16 +28,23 @@ use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy
   braid clone braid://lake/main/data/
   braid clone braid://lake/main/data/ here
   braid clone braid://lake/v1.0 release
+  braid clone braid://lake --exclude '*' --include labels/
 
 The folder becomes a working copy: `braid status` shows what was changed in it, `braid commit` commits that, `braid pull` brings
 it up to the branch. It gets the committed state. `lakectl local` works on the same folder. After an interrupt, the same command
-goes on. `braid init` is for a folder that has files already.")]
+goes on. `braid init` is for a folder that has files already.
+
+With --exclude and --include, which work as for `braid get`, the folder gets only some files. Its commits never delete the others, and
+`braid select` changes the selection. `lakectl local` refuses such a folder.")]
 pub struct Clone {
     /// braid://repository, which may go on with /ref and /directory/
     source: Remote,
 
     /// Folder to create; an existing one must be empty [default: the directory's name, or the repository's]
     folder: Option<PathBuf>,
+
+    #[command(flatten)]
+    filters: Filters,
 
     #[command(flatten)]
     parallel: Parallel,
@@ -62,14 +72,23 @@ impl FromStr for Remote {
 
 impl Clone {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let source = match &self.source {
+        let mut source = match &self.source {
             Remote::Directory(address) => source_at(address, &session.client).await?,
             Remote::Repository(name) => {
                 let branch = session.client.get_repository(name).await?.default_branch;
                 let reference = RefExpression::parse(branch.as_str())?;
-                Source { repository: name.clone(), reference, prefix: PathPrefix::default() }
+                Source {
+                    repository: name.clone(),
+                    reference,
+                    prefix: PathPrefix::default(),
+                    selection: FileSelection::default(),
+                }
             }
         };
+        if !self.filters.is_empty() {
+            source.selection =
+                FileSelection::new(SelectionRule::list(self.filters.filter())).map_err(Failure::Usage)?;
+        }
         let folder = self.folder.clone().unwrap_or_else(|| default_folder(&source));
         refuse_own(&folder, "keep a working copy in")?;
         let mut copy = match is_unfinished(&folder, &source)? {
@@ -82,19 +101,20 @@ impl Clone {
         };
         note_uncommitted(&source, &session.client, session.console).await;
         let commit = copy.index.toward.unwrap_or(copy.link.commit);
-        let mut goal = Goal { source, commit, prefer: Prefer::Neither, decisions: None, operation: CLONE };
-        let exit = match update(&mut copy, &goal, self.parallel, false, session.console).await {
-            // The commit expired while the clone was interrupted.
-            Err(Failure::Service(error)) if is_gone(&error) => {
-                goal.commit = copy.newest().await?;
-                update(&mut copy, &goal, self.parallel, false, session.console).await?
-            }
-            ended => ended?,
+        let goal = Goal {
+            source: source.clone(),
+            commit,
+            prefer: Prefer::Neither,
+            decisions: None,
+            operation: CLONE,
         };
+        let exit = Box::pin(update_or_pull(&mut copy, goal, self.parallel, false, session.console)).await?;
+        warn_of_unmatched(source.selection.list_unmatched(), session.console);
         if exit == Exit::Done && copy.index.rows.is_empty() {
+            let files = if source.selection.is_partial() { "selected files" } else { "files" };
             session
                 .console
-                .note(format_args!("the folder is empty: no files are committed under {}", goal.source));
+                .note(format_args!("the folder is empty: no {files} are committed under {source}"));
         }
         Ok(exit)
     }
@@ -121,7 +141,7 @@ pub(super) async fn source_at(source: &TreeAddress, client: &Client) -> Result<S
             }
         }
     }
-    Ok(Source { repository, reference, prefix })
+    Ok(Source { repository, reference, prefix, selection: FileSelection::default() })
 }
 
 /// Returns the name of the directory, or of the repository when cloning its root.
@@ -146,6 +166,10 @@ fn is_unfinished(folder: &Path, source: &Source) -> Result<bool, Failure> {
     }
     match Link::read(folder)? {
         Some(link) if link.unfinished == CLONE && link.source == *source => Ok(true),
+        Some(Link { source: old, .. }) if old.selection != source.selection => Err(Failure::Unfit(format!(
+            "'{shown}' is already a working copy of {old}, with {}: `braid select {shown}` changes that",
+            old.selection
+        ))),
         Some(link) => Err(Failure::Unfit(format!(
             "'{shown}' is already a working copy of {}: `braid pull {shown}` updates it",
             link.source

@@ -1,4 +1,4 @@
-//! `--exclude` and `--include` of `put` and `get`.
+//! `--exclude` and `--include` of `put`, `get`, `clone` and `select`.
 
 use clap::builder::ValueParser;
 use clap::error::ErrorKind;
@@ -31,11 +31,24 @@ impl Filters {
 
     /// Warns of each pattern that has matched no file of a finished transfer.
     pub(crate) fn warn_of_unmatched(&self, console: &mut Console) {
-        for (action, pattern) in self.0.unmatched() {
-            let option = if action == Action::Exclude { "--exclude" } else { "--include" };
-            console.warn(&format!("no file matches '{pattern}' of {option}, which is compared with the whole path inside the folder"));
-        }
+        warn_of_unmatched(self.0.unmatched(), console);
     }
+}
+
+/// Warns that these patterns have matched no file.
+pub(super) fn warn_of_unmatched(rules: Vec<(Action, &str)>, console: &mut Console) {
+    for (action, pattern) in rules {
+        let option = action.name_option();
+        console.warn(&format!(
+            "no file matches '{pattern}' of {option}, which is compared with the whole path inside the folder"
+        ));
+    }
+}
+
+/// Checks the value of an option that takes a pattern.
+pub(super) fn parse_pattern(pattern: &str) -> Result<String, String> {
+    check_can_match(pattern)?;
+    Filter::new([(Action::Include, pattern)]).map(|_| pattern.to_owned())
 }
 
 /// Refuses a pattern that no path below a folder can match, such as `./.env`.
@@ -48,17 +61,13 @@ fn check_can_match(pattern: &str) -> Result<(), String> {
 
 impl Args for Filters {
     fn augment_args(command: Command) -> Command {
-        let options = OPTIONS.map(|(name, action, help)| {
-            let parser = move |pattern: &str| {
-                check_can_match(pattern)?;
-                Filter::new([(action, pattern)]).map(|_| pattern.to_owned())
-            };
+        let options = OPTIONS.map(|(name, _, help)| {
             Arg::new(name)
                 .long(name)
                 .value_name("PATTERN")
                 .allow_hyphen_values(true)
                 .action(ArgAction::Append)
-                .value_parser(ValueParser::new(parser))
+                .value_parser(ValueParser::new(parse_pattern))
                 .help(help)
         });
         command.args(options)

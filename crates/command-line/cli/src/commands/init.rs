@@ -19,7 +19,9 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Count;
 use crate::transfer::{LINK_FILE, Parallel, refuse_own};
-use crate::working_copy::{Access, CLONE, Change, Goal, Link, Prefer, Preview, Source, WorkingCopy};
+use crate::working_copy::{
+    Access, CLONE, Change, FileSelection, Goal, Link, Prefer, Preview, Source, WorkingCopy,
+};
 
 /// Arguments of `init`.
 #[derive(Debug, Args)]
@@ -184,6 +186,7 @@ async fn default_branch(repository: RepositoryName, session: &mut Session<'_>) -
         repository,
         reference: RefExpression::parse(branch.as_str())?,
         prefix: PathPrefix::default(),
+        selection: FileSelection::default(),
     })
 }
 
@@ -201,7 +204,7 @@ async fn create(
 
 /// Refuses a repository that has objects. That it has the folder's name may be chance.
 async fn refuse_used(source: &Source, session: &Session<'_>) -> Result<(), Failure> {
-    let Source { repository, reference, prefix } = source.clone();
+    let Source { repository, reference, prefix, .. } = source.clone();
     let request = StreamObjects { repository, reference, prefix, delimiter: None, after: None };
     match session.client.stream_objects(request).try_next().await? {
         None => Ok(()),

@@ -66,6 +66,7 @@ pub(crate) mod restore;
 pub(crate) mod revert;
 pub(crate) mod rm;
 pub(crate) mod secret;
+pub(crate) mod select;
 pub(crate) mod show;
 mod source;
 pub(crate) mod stat;

@@ -159,9 +159,10 @@ impl Mount {
             cache_bytes: self.cache_size,
             max_mounts: 1,
         })?;
-        let followed = working_copy::Source { repository, reference, prefix: directory(&path)? };
+        let selection = working_copy::FileSelection::default();
+        let followed = working_copy::Source { repository, reference, prefix: directory(&path)?, selection };
         note_uncommitted(&followed, &client, session.console).await;
-        let working_copy::Source { repository, reference, prefix: directory } = followed;
+        let working_copy::Source { repository, reference, prefix: directory, .. } = followed;
         let source =
             Source { client, repository, reference, directory, reader: None, random: session.random };
         let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;

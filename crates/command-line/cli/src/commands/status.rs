@@ -6,6 +6,7 @@ use clap::Args;
 
 use crate::address::{BranchAddress, SCHEME};
 use crate::commands::pull_options::PullOptions;
+use crate::commands::select::describe_unselected;
 use crate::commands::working::{note_git_ignored, note_unfit};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -69,6 +70,9 @@ impl Status {
         }
         console.report(&StatusView::new(&copy, &changes)).await?;
         console.flush().await?;
+        if let Some(unselected) = describe_unselected(&copy, &scan.changes) {
+            console.warn(&unselected);
+        }
         note_git_ignored(&copy, &scan.changes, console);
         Ok(Exit::Done)
     }

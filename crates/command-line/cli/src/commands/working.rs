@@ -9,7 +9,7 @@ use crate::row_merges::note_merged_rows;
 use crate::text::{Count, Few, Plain};
 use crate::transfer::{GitIgnored, Outcome, Parallel, Tally, describe_held, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
-use crate::working_copy::{Change, Changes, Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
+use crate::working_copy::{Change, Changes, Goal, Plan, Prefer, Preview, Scan, WorkingCopy, is_gone};
 
 /// Number of paths named in a message.
 const NAMED: usize = 3;
@@ -51,6 +51,9 @@ pub(crate) async fn look_ahead(
         }
         _ if !preview.plan.ignored_in_the_way.is_empty() => {
             "A file that is ignored or held back here is in the way: move it away first"
+        }
+        (Prefer::Neither, "select") => {
+            "Your files there would enter or leave the selection: --keep keeps them as your changes, and --force gives them up"
         }
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
@@ -96,6 +99,23 @@ pub(crate) async fn update(
         console.note(format_args!("all files were deleted here: `braid reset {folder}` puts them back"));
     }
     Ok(exit)
+}
+
+/// Like [`update`], but goes to the newest commit if that of `goal` has expired.
+pub(crate) async fn update_or_pull(
+    copy: &mut WorkingCopy,
+    mut goal: Goal,
+    parallel: Parallel,
+    dry_run: bool,
+    console: &mut Console,
+) -> Result<Exit, Failure> {
+    match Box::pin(update(copy, &goal, parallel, dry_run, console)).await {
+        Err(Failure::Service(error)) if is_gone(&error) => {
+            goal.commit = copy.newest().await?;
+            Box::pin(update(copy, &goal, parallel, dry_run, console)).await
+        }
+        ended => ended,
+    }
 }
 
 /// Carries out a preview and reports the result.

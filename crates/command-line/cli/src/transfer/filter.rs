@@ -8,6 +8,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
+/// The characters that have a meaning in a pattern.
+pub(crate) const WILDCARDS: [char; 5] = ['*', '?', '[', '{', '\\'];
+
 /// The effect of a pattern on matching paths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Action {
@@ -15,6 +18,16 @@ pub(crate) enum Action {
     Exclude,
     /// Includes them again.
     Include,
+}
+
+impl Action {
+    /// Returns the option that asks for it.
+    pub(crate) fn name_option(self) -> &'static str {
+        match self {
+            Self::Exclude => "--exclude",
+            Self::Include => "--include",
+        }
+    }
 }
 
 /// Selects the files to transfer. Accepts all by default.
@@ -58,6 +71,13 @@ impl Filter {
         self.rules.is_empty()
     }
 
+    /// Returns the rules, in the order given.
+    pub(crate) fn list_rules(&self) -> Vec<(Action, &str)> {
+        let mut rules: Vec<_> = self.rules.iter().map(|rule| (rule.action, rule.pattern.as_str())).collect();
+        rules.dedup();
+        rules
+    }
+
     /// Returns whether a rule includes files again, which may be in a folder whose name is excluded.
     pub(crate) fn may_include(&self) -> bool {
         self.rules.iter().any(|rule| rule.action == Action::Include)
@@ -86,7 +106,7 @@ fn globs(pattern: &str) -> Vec<String> {
     if folder.len() < pattern.len() {
         return vec![format!("{folder}/*")];
     }
-    match pattern.contains(['*', '?', '[', '{', '\\']) {
+    match pattern.contains(WILDCARDS) {
         true => vec![pattern.to_owned()],
         false => vec![pattern.to_owned(), format!("{pattern}/*")],
     }

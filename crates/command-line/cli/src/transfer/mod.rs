@@ -29,7 +29,7 @@ mod walk;
 pub(crate) use braid_ignores::{IGNORE_FILE, LINK_FILE};
 pub(crate) use error::TransferError;
 pub(crate) use fetch::{Fetching, fetch_all, fetch_one, fetch_partial, is_unchanged};
-pub(crate) use filter::{Action, Filter};
+pub(crate) use filter::{Action, Filter, WILDCARDS};
 pub(crate) use git_ignored::GitIgnored;
 pub use git_ignored::apply_ignore_files;
 pub(crate) use held::{describe_held, edit_list};

@@ -74,4 +74,4 @@ pub(crate) use space::SpaceView;
 pub(crate) use table::{SnapshotLine, TableLine, TableView};
 pub(crate) use usage::UsageLine;
 pub(crate) use user::{KeyLine, NewKeyView, SuspendedView, UserLine};
-pub(crate) use working_copy::{BroughtView, FileChangeView, StatusView};
+pub(crate) use working_copy::{BroughtView, FileChangeView, SelectionView, StatusView};

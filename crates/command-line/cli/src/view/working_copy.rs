@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::text::{Count, Plain, ShortId};
 use crate::view::RowConflictsView;
-use crate::working_copy::{Change, Changes, Plan, Rows, WorkingCopy};
+use crate::working_copy::{Change, Changes, FileSelection, Plan, Rows, SelectionRule, WorkingCopy};
 
 /// A path that differs from the recorded commit, locally or on the branch.
 #[derive(Serialize)]
@@ -76,6 +76,27 @@ impl fmt::Display for FileChangeView {
     }
 }
 
+/// The selection of a working copy.
+#[derive(Serialize)]
+pub(crate) struct SelectionView {
+    /// Empty if all files are selected.
+    selection: Vec<SelectionRule>,
+    #[serde(skip)]
+    options: String,
+}
+
+impl SelectionView {
+    pub(crate) fn new(selection: &FileSelection) -> Self {
+        Self { selection: selection.rules().unwrap_or_default().to_vec(), options: selection.to_string() }
+    }
+}
+
+impl fmt::Display for SelectionView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "selected: {}", Plain(&self.options))
+    }
+}
+
 /// The source of a working copy, and the amount of change.
 #[derive(Serialize)]
 pub(crate) struct StatusView {
@@ -91,6 +112,9 @@ struct Status {
     /// The unfinished operation.
     #[serde(skip_serializing_if = "String::is_empty")]
     unfinished: String,
+    /// Only that of a partial working copy.
+    #[serde(flatten)]
+    selection: Option<SelectionView>,
     local: u64,
     remote: u64,
     conflicts: u64,
@@ -108,6 +132,11 @@ impl StatusView {
                 source: link.source.to_string(),
                 commit_id: link.commit.to_hex(),
                 unfinished: if is_behind { "pull".to_owned() } else { link.unfinished.clone() },
+                selection: link
+                    .source
+                    .selection
+                    .is_partial()
+                    .then(|| SelectionView::new(&link.source.selection)),
                 local: count(|change| change.source != "remote") - conflicts,
                 remote: count(|change| change.source != "local"),
                 conflicts,
@@ -130,6 +159,9 @@ impl fmt::Display for StatusView {
         }
         if *conflicts > 0 {
             write!(f, ", {}", Count(*conflicts, "conflict"))?;
+        }
+        if let Some(selection) = &self.summary.selection {
+            write!(f, "\n{selection}")?;
         }
         if let Some(way_out) = &self.way_out {
             write!(f, "\n{}", Plain(way_out))?;

@@ -61,8 +61,8 @@ impl WorkingCopy {
         console: &mut Console,
     ) -> Result<Preview, Failure> {
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
-        if self.may_differ_from(&goal.commit) {
-            let mut files = self.files_at(&goal.commit).await?;
+        if self.may_differ_from(goal) {
+            let mut files = self.files_at(goal).await?;
             left_out = self.leave_out(&mut files);
             targets = self.index.differences(files);
             self.forget_unknown_commit(&mut targets, console).await?;
@@ -71,15 +71,23 @@ impl WorkingCopy {
         if goal.prefer == Prefer::TargetEverywhere {
             scan.miss_what_is_hidden();
         }
+        // A missing file that leaves the selection is no deletion, so it raises no doubt.
+        scan.changes
+            .retain(|path, change| *change != Change::Removed || goal.source.selection.contains(path));
         let mut preview = Preview { scan, targets, left_out, ..Preview::default() };
         Box::pin(self.make_plan(&mut preview, goal, console)).await?;
         Box::pin(self.merge_rows(&mut preview, goal, console)).await?;
         Ok(preview)
     }
 
-    /// Returns whether the rows may not be the files of `commit`. An object that was left out may have room by now.
-    fn may_differ_from(&self, commit: &CommitId) -> bool {
-        *commit != self.link.commit || self.index.toward.is_some() || !self.index.is_complete
+    /// Returns whether the rows may not be the files of `goal`.
+    fn may_differ_from(&self, goal: &Goal) -> bool {
+        goal.commit != self.link.commit || !self.has_all_rows_for(&goal.source)
+    }
+
+    /// Returns whether the rows are all files that `source` selects of the link's commit. An object that was left out may have room by now.
+    fn has_all_rows_for(&self, source: &Source) -> bool {
+        self.index.is_complete && self.index.toward.is_none() && self.index.selection == source.selection
     }
 
     /// A repository that was restored from an earlier dump, or made anew, may not know the folder's commit. The
@@ -103,9 +111,8 @@ impl WorkingCopy {
     }
 
     /// Returns the files of a commit. A diff is enough if the rows are all files of a commit that still exists.
-    async fn files_at(&self, commit: &CommitId) -> Result<Files, Failure> {
-        let source = &self.link.source;
-        if self.index.is_complete && self.index.toward.is_none() {
+    async fn files_at(&self, Goal { source, commit, .. }: &Goal) -> Result<Files, Failure> {
+        if self.has_all_rows_for(source) {
             match remote::changes(&self.client, source, &self.link.commit, commit).await {
                 // A user who is limited to a ref is refused a commit that has left the ref's history.
                 Err(error) if is_gone(&error) || error.code() == Code::PermissionDenied => {}
@@ -226,7 +233,7 @@ impl WorkingCopy {
         if tally.failed() > failed {
             return Ok(());
         }
-        if self.may_differ_from(&goal.commit) {
+        if self.may_differ_from(goal) {
             self.index.is_complete = preview.left_out.is_empty() && refused.is_empty();
         }
         self.settle().await;
@@ -272,10 +279,12 @@ impl WorkingCopy {
         // If the link cannot be written, the rows must not pass for those of its commit.
         (self.index.toward, self.is_unsaved) = (Some(commit), true);
         self.sync_files()?;
+        let source = Source { selection: source.selection.into_fetched(), ..source };
         let link = Link { source, commit, unfinished: String::new() };
         if link != self.link {
             link.write(&self.folder, &*self.random)?;
         }
+        self.index.selection = link.source.selection.clone();
         (self.index.tree, self.index.toward, self.link) = (Tree::of(&link), None, link);
         self.save_index();
         Ok(())

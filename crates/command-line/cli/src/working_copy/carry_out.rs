@@ -179,7 +179,8 @@ impl<'a> PlanExecutor<'a> {
     /// Returns the downloads of all files of the plan.
     fn downloads<'b>(&'b self, plan: &'b Plan) -> BoxStream<'b, Result<Wanted, Failure>> {
         let Source { repository, prefix, .. } = &self.source;
-        if is_few(plan.fetch.len(), self.known.len()) {
+        // The directory of a partial working copy may have any number of other objects.
+        if self.source.selection.is_partial() || is_few(plan.fetch.len(), self.known.len()) {
             let asked = stream::iter(plan.fetch.keys()).map(move |path| async move {
                 let object = ObjectPath::existing(format!("{prefix}{path}"))?;
                 match self.client.get_download_url(repository, &self.commit, &object).await {

@@ -81,6 +81,10 @@ impl WorkingCopy {
         let lock = lock(&folder, access, session.console).await?;
         // The command that had the lock may have moved the link.
         let (folder, link) = Link::find(&folder)?;
+        if lock.is_some() {
+            // A folder that cannot be written can still be looked at.
+            let _ = link.restore_partial_mark(&folder, &*session.random);
+        }
         let found = session.cache.as_deref().and_then(|cache| Index::load(&index::place(cache, &folder)));
         let mut copy = Self::new(folder, link, lock, session);
         Box::pin(copy.recover(found, session.console)).await?;

@@ -20,6 +20,7 @@ use crate::working_copy::changes::{Verdict, judge};
 use crate::working_copy::link::Link;
 use crate::working_copy::remote::{Files, Targets};
 use crate::working_copy::replace::Replacement;
+use crate::working_copy::selection::{FileSelection, SelectionRule};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
@@ -67,6 +68,8 @@ pub(crate) struct Index {
     pub(crate) tree: Tree,
     /// The folder that the index belongs to.
     pub(crate) birth: Option<Birth>,
+    /// The selection that the rows were made for.
+    pub(crate) selection: FileSelection,
     pub(crate) rows: Rows,
     /// Whether no object of the tree was left out because the folder cannot hold it.
     pub(crate) is_complete: bool,
@@ -93,6 +96,8 @@ struct Header {
     birth: Option<Birth>,
     #[serde(default)]
     is_complete: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    selection: Option<Vec<SelectionRule>>,
     /// Size, checksum and time of the object to download; none for a file to delete.
     #[serde(default)]
     pending: BTreeMap<String, Option<(u64, String, i64)>>,
@@ -143,6 +148,7 @@ impl Index {
         Self {
             tree: Tree::of(link),
             birth: birth(folder),
+            selection: link.source.selection.clone(),
             rows: Rows::new(),
             is_complete: false,
             toward: None,
@@ -188,8 +194,18 @@ impl Index {
     pub(crate) fn load(place: &Path) -> Option<Self> {
         let text = fs::read_to_string(place).ok()?;
         let (header, lines) = text.split_once('\n')?;
-        let Header { format, tree, toward, upload, rows: count, birth, is_complete, pending, replacing } =
-            serde_json::from_str(header).ok()?;
+        let Header {
+            format,
+            tree,
+            toward,
+            upload,
+            rows: count,
+            birth,
+            is_complete,
+            selection,
+            pending,
+            replacing,
+        } = serde_json::from_str(header).ok()?;
         let mut rows: Rows = lines.lines().map(read).collect::<Option<_>>()?;
         // A crash may have truncated it.
         if ![FORMAT, OLD_FORMAT].contains(&format) || rows.len() != count {
@@ -209,7 +225,19 @@ impl Index {
             is_symlink: false,
         };
         let pending = pending.into_iter().map(|(path, target)| (path, target.map(version))).collect();
-        Some(Self { tree, birth, rows, is_complete, toward, pending, replacing, upload, is_old_format })
+        let selection = selection.map(FileSelection::new).transpose().ok()?.unwrap_or_default();
+        Some(Self {
+            tree,
+            birth,
+            selection,
+            rows,
+            is_complete,
+            toward,
+            pending,
+            replacing,
+            upload,
+            is_old_format,
+        })
     }
 
     /// Writes the index to `place`. One with pending steps survives a power cut.
@@ -244,6 +272,7 @@ impl Index {
             rows: self.rows.len(),
             birth: self.birth,
             is_complete: self.is_complete,
+            selection: self.selection.rules().map(<[_]>::to_vec),
             pending: self
                 .pending
                 .iter()
@@ -294,6 +323,7 @@ mod tests {
         Index {
             tree,
             birth: Some((1, 2)),
+            selection: crate::working_copy::selection::tests::select("-* +a"),
             rows,
             is_complete: true,
             toward,

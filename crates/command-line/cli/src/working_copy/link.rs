@@ -1,17 +1,24 @@
 //! The link file, which marks a folder as a working copy. It is the file of `lakectl local`, so both tools
 //! work on the same folder.
+//!
+//! The link of a partial working copy has an address that lakectl and release 0.6 refuse. They would commit the absent files
+//! as deleted.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs};
 
 use braid_client::Client;
+use braid_ignores::SELECTION_FILE;
 use braid_types::{CommitId, PathPrefix, Random, RefExpression, RepositoryName};
 
 use crate::failure::Failure;
 use crate::transfer::{LINK_FILE, temporary_name};
+use crate::working_copy::FileSelection;
 
 const SCHEME: &str = "lakefs://";
+const PARTIAL_SCHEME: &str = crate::address::SCHEME;
+const PARTIAL_COMMENT: &str = "# This folder has only some of the files. `braid select --all` gets the others, which lakectl would delete.\n";
 
 /// The source that a folder follows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +29,8 @@ pub(crate) struct Source {
     pub(crate) reference: RefExpression,
     /// The directory whose objects are the folder's files: empty, or with a slash at its end.
     pub(crate) prefix: PathPrefix,
+    /// The files of that directory that the folder is to have.
+    pub(crate) selection: FileSelection,
 }
 
 /// Contents of the link file.
@@ -75,18 +84,11 @@ impl Link {
 
     /// Reads the link of `folder`, if it is a working copy.
     pub(crate) fn read(folder: &Path) -> Result<Option<Self>, Failure> {
-        let file = folder.join(LINK_FILE);
-        let text = match fs::read_to_string(&file) {
-            Ok(text) => text,
-            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
-                return Ok(None);
-            }
-            Err(error) => return Err(Failure::local(format!("read '{}'", file.display()))(error)),
-        };
-        let parsed = Self::parse(&text);
-        parsed
-            .map(Some)
-            .map_err(|reason| Failure::Unfit(format!("'{}' cannot be used: {reason}", file.display())))
+        let Some(mut link) = read_file(&folder.join(LINK_FILE), Self::parse)? else { return Ok(None) };
+        if let Some(selection) = read_file(&folder.join(SELECTION_FILE), FileSelection::parse)? {
+            link.source.selection = selection;
+        }
+        Ok(Some(link))
     }
 
     fn parse(text: &str) -> Result<Self, String> {
@@ -97,28 +99,70 @@ impl Link {
         Ok(Self { source: Source::parse(&source)?, commit, unfinished })
     }
 
-    /// Writes the file atomically.
+    /// Writes the link file and the selection file, each atomically. The link marks the folder as partial whenever it has a selection.
     pub(crate) fn write(&self, folder: &Path, random: &dyn Random) -> Result<(), Failure> {
-        let name = temporary_name(random);
-        let written =
-            tempfile::Builder::new().prefix(&name).rand_bytes(0).tempfile_in(folder).and_then(|mut file| {
-                file.write_all(self.text().as_bytes())?;
-                let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
-                file.as_file().set_permissions(mode)?;
-                // Nothing can rebuild a link that a power loss has emptied.
-                file.as_file().sync_data()?;
-                Ok(file.persist(folder.join(LINK_FILE))?)
-            });
-        written.map_err(Failure::local(format!("write '{}'", folder.join(LINK_FILE).display())))?;
-        Ok(())
+        let file = folder.join(SELECTION_FILE);
+        let Some(selection) = self.source.selection.format_file() else {
+            if file.is_file() {
+                fs::remove_file(&file).map_err(Failure::local(format!("delete '{}'", file.display())))?;
+            }
+            return write_file(folder, LINK_FILE, &self.text(), random);
+        };
+        write_file(folder, LINK_FILE, &self.text(), random)?;
+        if fs::read_to_string(&file).is_ok_and(|old| old == selection) {
+            return Ok(());
+        }
+        write_file(folder, SELECTION_FILE, &selection, random)
+    }
+
+    /// Marks a partial working copy again, if Git or lakectl has replaced its link file.
+    pub(super) fn restore_partial_mark(&self, folder: &Path, random: &dyn Random) -> Result<(), Failure> {
+        if !self.source.selection.is_partial() {
+            return Ok(());
+        }
+        match read_file(&folder.join(LINK_FILE), Self::parse)? {
+            Some(written) if !written.source.selection.is_partial() => self.write(folder, random),
+            _ => Ok(()),
+        }
     }
 
     fn text(&self) -> String {
-        let Source { repository, reference, prefix } = &self.source;
-        let source = format!("{SCHEME}{repository}/{reference}/{prefix}");
+        let Source { repository, reference, prefix, selection } = &self.source;
+        let (comment, scheme) =
+            if selection.is_partial() { (PARTIAL_COMMENT, PARTIAL_SCHEME) } else { ("", SCHEME) };
+        let source = format!("{scheme}{repository}/{reference}/{prefix}");
         let (source, commit) = (quoted(&source), quoted(&self.commit.to_hex()));
-        format!("src: {source}\nat_head: {commit}\nactive_operation: {}\n", quoted(&self.unfinished))
+        format!("{comment}src: {source}\nat_head: {commit}\nactive_operation: {}\n", quoted(&self.unfinished))
     }
+}
+
+/// Returns the parsed content of a file, if it exists.
+fn read_file<T>(file: &Path, parse: fn(&str) -> Result<T, String>) -> Result<Option<T>, Failure> {
+    let text = match fs::read_to_string(file) {
+        Ok(text) => text,
+        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+            return Ok(None);
+        }
+        Err(error) => return Err(Failure::local(format!("read '{}'", file.display()))(error)),
+    };
+    parse(&text)
+        .map(Some)
+        .map_err(|reason| Failure::Unfit(format!("'{}' cannot be used: {reason}", file.display())))
+}
+
+fn write_file(folder: &Path, name: &str, text: &str, random: &dyn Random) -> Result<(), Failure> {
+    let temporary = temporary_name(random);
+    let written =
+        tempfile::Builder::new().prefix(&temporary).rand_bytes(0).tempfile_in(folder).and_then(|mut file| {
+            file.write_all(text.as_bytes())?;
+            let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
+            file.as_file().set_permissions(mode)?;
+            // Nothing can rebuild a file that a power loss has emptied.
+            file.as_file().sync_data()?;
+            Ok(file.persist(folder.join(name))?)
+        });
+    written.map_err(Failure::local(format!("write '{}'", folder.join(name).display())))?;
+    Ok(())
 }
 
 impl Source {
@@ -129,7 +173,10 @@ impl Source {
 
     fn parse(text: &str) -> Result<Self, String> {
         let wrong = || format!("'{text}' is not an address such as {SCHEME}repository/branch/directory/");
-        let rest = text.strip_prefix(SCHEME).ok_or_else(wrong)?;
+        let (rest, selection) = match text.strip_prefix(PARTIAL_SCHEME) {
+            Some(rest) => (rest, FileSelection::new(Vec::new())?),
+            None => (text.strip_prefix(SCHEME).ok_or_else(wrong)?, FileSelection::default()),
+        };
         let (repository, rest) = rest.split_once('/').ok_or_else(wrong)?;
         let (reference, prefix) = rest.split_once('/').unwrap_or((rest, ""));
         let said = |error: braid_types::Error| error.message().to_owned();
@@ -138,6 +185,7 @@ impl Source {
             repository: RepositoryName::new(repository).map_err(said)?,
             reference: RefExpression::parse(reference).map_err(said)?,
             prefix: prefix.map_err(said)?,
+            selection,
         })
     }
 }

@@ -27,7 +27,7 @@ use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::compare::{Likeness, Pair};
 use crate::working_copy::copies::Copies;
 use crate::working_copy::link::Source;
-use crate::working_copy::remote::{self, named};
+use crate::working_copy::remote::{self, named, path_of};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
@@ -358,12 +358,5 @@ impl WorkingCopy {
             ))),
             Err(error) => Err(error.into()),
         }
-    }
-}
-
-fn path_of(item: &DiffItem) -> &str {
-    match item {
-        DiffItem::Entry(entry) => entry.path.as_str(),
-        DiffItem::CommonPrefix(changes) => changes.prefix.as_str(),
     }
 }

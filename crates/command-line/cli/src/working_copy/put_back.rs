@@ -36,8 +36,9 @@ impl WorkingCopy {
         leave_out(&mut files, &self.folder, self.ignores_case);
         if let Some(path) = paths.unmatched(files.keys()) {
             self.refuse_erased(commit, path).await?;
+            let file = if self.link.source.selection.is_partial() { "selected file" } else { "file" };
             return Err(Failure::Unfit(format!(
-                "commit {} has no file at '{path}', so nothing was put back",
+                "commit {} has no {file} at '{path}', so nothing was put back",
                 ShortId(commit)
             )));
         }

@@ -32,7 +32,8 @@ impl WorkingCopy {
         }
         let has_open_steps = !self.index.pending.is_empty() || !self.index.replacing.is_empty();
         let is_whole = is_current && self.index.birth == birth && !has_open_steps;
-        if is_whole && !self.index.is_old_format {
+        let has_same_selection = self.index.selection == self.link.source.selection;
+        if is_whole && has_same_selection && !self.index.is_old_format {
             return Ok(());
         }
         if self.index.is_old_format {
@@ -50,6 +51,10 @@ impl WorkingCopy {
         self.adopt_pending(console).await?;
         if !is_current && !self.is_cloning() {
             self.follow_link(is_new, console).await?;
+        }
+        if !has_same_selection {
+            self.index.selection = self.link.source.selection.clone();
+            self.index.toward.get_or_insert(self.link.commit);
         }
         if self.index.birth != birth {
             self.forget_files_that_never_came()?;
@@ -113,7 +118,9 @@ impl WorkingCopy {
             self.index.toward = Some(self.link.commit);
             return Ok(());
         };
-        let targets = self.index.differences(files);
+        let mut targets = self.index.differences(files);
+        // With a row, a file that has entered the selection would replace an object that its owner has never seen.
+        targets.retain(|path, _| self.index.selection.contains(path));
         let old = |path: &String| self.index.rows.get(path).map(|row| row.version.clone());
         let is_other_data = |path: &String, target: &Option<_>| match (old(path), target) {
             (Some(old), Some(target)) => !old.is_same_data(target),
@@ -133,11 +140,14 @@ impl WorkingCopy {
 
     /// A folder that the index does not know, and that has none of the commit's files, got its link file
     /// without them. Nobody deleted them. Files whose names begin with a dot may have come with the link.
+    ///
+    /// A partial folder may have had another selection, so each file that it lacks may never have come.
     fn forget_files_that_never_came(&mut self) -> Result<(), Failure> {
         let (mut disk, mut missing) = (self.disk(), Vec::new());
         for path in self.index.rows.keys() {
             match disk.find(path)? {
-                Entry::File(_) if file_name(path).starts_with('.') => {}
+                Entry::File(_)
+                    if file_name(path).starts_with('.') || self.link.source.selection.is_partial() => {}
                 Entry::File(_) => return Ok(()),
                 _ => missing.push(path.clone()),
             }

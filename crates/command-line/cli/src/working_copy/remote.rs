@@ -1,12 +1,13 @@
-//! The contents of a directory in a commit, and its changes between two commits.
+//! The contents of a directory in a commit, and its changes between two commits, as far as they are selected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, Object, StreamObjects};
-use braid_types::{Code, CommitId, Entry, Error, ObjectPath, Reason, RefExpression};
+use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, StreamObjects};
+use braid_types::{Code, CommitId, Entry, Error, ObjectPath, PathPrefix, Reason, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::working_copy::link::Source;
+use crate::working_copy::selected_listing::SelectedListing;
 use crate::working_copy::version::Version;
 
 /// The target commit's version of each changed path; `None` if the path is absent there.
@@ -98,21 +99,17 @@ async fn list(
     commit: &CommitId,
     mut take: impl FnMut(&str, Entry),
 ) -> Result<(), Error> {
-    let mut items = client.stream_objects(StreamObjects {
-        repository: source.repository.clone(),
-        reference: named(commit)?,
-        prefix: source.prefix.clone(),
-        delimiter: None,
-        after: None,
-    });
-    while let Some(item) = items.try_next().await? {
-        if let ListItem::Object(Object { path, entry, .. }) = item
-            && let Some(path) = path.as_str().strip_prefix(source.prefix.as_str())
-        {
-            take(path, entry);
+    let reference = named(commit)?;
+    let open = |prefix: PathPrefix, after: Option<PathPrefix>| {
+        let (repository, reference) = (source.repository.clone(), reference.clone());
+        client.stream_objects(StreamObjects { repository, reference, prefix, delimiter: None, after })
+    };
+    let take_object = |path: String, item: ListItem| {
+        if let ListItem::Object(object) = item {
+            take(&path, object.entry);
         }
-    }
-    Ok(())
+    };
+    Box::pin(SelectedListing { source, open, path_of: path_of_listed }.read(take_object)).await
 }
 
 /// Returns the directory's changes between two commits.
@@ -125,24 +122,25 @@ pub(crate) async fn changes(
     if from == to {
         return Ok(Targets::new());
     }
-    let mut items = client.diff(Diff {
-        repository: source.repository.clone(),
-        left: named(from)?,
-        right: named(to)?,
-        mode: DiffMode::TwoDot,
-        prefix: source.prefix.clone(),
-        delimiter: None,
-        after: None,
-    });
+    let (left, right) = (named(from)?, named(to)?);
+    let open = |prefix: PathPrefix, after: Option<PathPrefix>| {
+        client.diff(Diff {
+            repository: source.repository.clone(),
+            left: left.clone(),
+            right: right.clone(),
+            mode: DiffMode::TwoDot,
+            prefix,
+            delimiter: None,
+            after,
+        })
+    };
     let mut changes = Targets::new();
-    while let Some(item) = items.try_next().await? {
+    let take = |path: String, item: DiffItem| {
         if let DiffItem::Entry(entry) = item {
-            let there = entry.right.as_ref().or(entry.left.as_ref());
-            if let Some((path, version)) = there.and_then(|object| file(source, object)) {
-                changes.insert(path, entry.right.map(|_| version));
-            }
+            changes.insert(path, entry.right.map(|object| Version::of(&object.entry)));
         }
-    }
+    };
+    Box::pin(SelectedListing { source, open, path_of }.read(take)).await?;
     Ok(changes)
 }
 
@@ -151,7 +149,16 @@ pub(crate) fn named(commit: &CommitId) -> Result<RefExpression, Error> {
     RefExpression::parse(&commit.to_hex())
 }
 
-fn file(source: &Source, object: &Object) -> Option<(String, Version)> {
-    let path = object.path.as_str().strip_prefix(source.prefix.as_str())?;
-    Some((path.to_owned(), Version::of(&object.entry)))
+pub(super) fn path_of(item: &DiffItem) -> &str {
+    match item {
+        DiffItem::Entry(entry) => entry.path.as_str(),
+        DiffItem::CommonPrefix(changes) => changes.prefix.as_str(),
+    }
+}
+
+fn path_of_listed(item: &ListItem) -> &str {
+    match item {
+        ListItem::Object(object) => object.path.as_str(),
+        ListItem::CommonPrefix(prefix) => prefix.as_str(),
+    }
 }

@@ -42,6 +42,7 @@ fn a_blank_value_is_refused_where_it_would_mean_all() {
         ("merge braid://lake/dev main --key $=id", "a.csv"),
         ("merge braid://lake/dev main --take-row theirs:$#row=1", "a.csv"),
         ("put data braid://lake/main/ --exclude * --include $", "ml/"),
+        ("select --add $", "ml/"),
         ("branch create braid://lake/fix $", "v1"),
         ("branch reset braid://lake/main --hard $", "v1"),
     ] {

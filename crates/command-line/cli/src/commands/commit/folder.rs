@@ -7,6 +7,7 @@ use braid_types::{BranchName, Code, CommitId};
 use super::Commit;
 use crate::arguments::map;
 use crate::commands::combining::with_tables;
+use crate::commands::select::describe_unselected;
 use crate::commands::working::{bring, few, git_ignored, look_ahead, note_planned_merges, note_unfit};
 use crate::console::Console;
 use crate::exit::Exit;
@@ -53,6 +54,9 @@ impl Commit {
             let what = if paths.is_some() { " at these paths" } else { "" };
             let (folder, source) = (copy.folder.display(), &copy.link.source);
             return Err(Failure::Unfit(format!("nothing to commit: '{folder}' matches {source}{what}")));
+        }
+        if let Some(unselected) = describe_unselected(&copy, &changes) {
+            return Err(Failure::Unfit(format!("nothing was committed: {unselected}")));
         }
         if paths.is_none()
             && let Some(inner) = folder.filter(|inner| inner.canonicalize().is_ok_and(|at| at != copy.folder))
