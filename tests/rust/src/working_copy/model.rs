@@ -5,6 +5,7 @@
 //! and a temporary file is left.
 
 mod expected;
+mod partial;
 mod rows;
 
 use std::collections::BTreeMap;
@@ -22,6 +23,7 @@ use parking_lot::Mutex;
 use super::{Ended, User, files, run};
 use crate::lake::{branch, commit, history, lake, listing, path, read, reference};
 use expected::{Files, Side, changes, clashes, updated};
+use partial::Unselected;
 use rows::TABLE;
 
 const STEPS: usize = 60;
@@ -35,8 +37,9 @@ struct World {
     random: Box<dyn Random>,
     /// The version that each file came from.
     base: Files,
-    /// The committed state of the branch.
+    /// The committed state of the branch, as far as it is selected.
     head: Files,
+    unselected: Unselected,
     written: usize,
     /// What was done, to show with a failure.
     log: Vec<String>,
@@ -56,7 +59,17 @@ impl World {
         let (folder, random) = (user.cloned("folder").await, Box::new(SeededRandom::new(seed)));
         let head = Files::from([(IGNORE_FILE.to_owned(), "*.log".to_owned())]);
         let log = vec![format!("FIRST_SEED={seed} SEEDS=1")];
-        Self { user, folder, random, base: head.clone(), head, written: 0, log, counts: BTreeMap::new() }
+        Self {
+            user,
+            folder,
+            random,
+            base: head.clone(),
+            head,
+            unselected: Unselected::default(),
+            written: 0,
+            log,
+            counts: BTreeMap::new(),
+        }
     }
 
     fn below(&self, limit: usize) -> usize {
@@ -64,7 +77,8 @@ impl World {
     }
 
     fn any_path(&self) -> String {
-        PATHS[self.below(PATHS.len())].to_owned()
+        let paths: Vec<&str> = PATHS.into_iter().filter(|path| !self.unselected.contains(path)).collect();
+        paths[self.below(paths.len())].to_owned()
     }
 
     fn one_of<V>(&self, files: &BTreeMap<String, V>) -> Option<String> {
@@ -333,7 +347,7 @@ impl World {
         for path in listing(&self.user.client, "main@").await.into_keys() {
             files.insert(path.clone(), read(&self.user.client, "main@", &path).await);
         }
-        files
+        self.unselected.check_and_remove(files)
     }
 
     async fn reset(&mut self) {
@@ -363,6 +377,8 @@ impl World {
         fs::remove_dir_all(self.indexes()).unwrap();
         if self.has_expired(&summary.commit).await {
             self.base.clear();
+        } else if !self.unselected.is_empty() {
+            self.base.retain(|path, _| now.contains_key(path));
         } else if !self.base.keys().any(|path| path != IGNORE_FILE && now.contains_key(path)) {
             self.base.retain(|path, _| path == IGNORE_FILE);
         }
