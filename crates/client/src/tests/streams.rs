@@ -106,7 +106,8 @@ async fn read_downloads(
 ) -> (Vec<Result<String, Code>>, String) {
     const METHOD: &str = "ObjectService/StreamDownloads";
     let fake = Fake::start().await;
-    let resolved = proto::ResolvedRef { commit_id: "a5".repeat(32), kind: kind.into(), can_pin: false };
+    let resolved =
+        proto::ResolvedRef { commit_id: "a5".repeat(32), kind: kind.into(), can_pin: false, erasure_tag: 0 };
     fake.on("RefService/ResolveRef", Reply::ok(&resolved));
     fake.on(METHOD, expired_after(downloads("first", &[("a", "1"), ("b", "1")])));
     fake.on(METHOD, Reply::Messages(vec![downloads("second", later)], None));

@@ -212,14 +212,16 @@ class ResolveRefRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., pin_prefix: _Optional[str] = ...) -> None: ...
 
 class ResolvedRef(_message.Message):
-    __slots__ = ("commit_id", "kind", "can_pin")
+    __slots__ = ("commit_id", "kind", "can_pin", "erasure_tag")
     COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     CAN_PIN_FIELD_NUMBER: _ClassVar[int]
+    ERASURE_TAG_FIELD_NUMBER: _ClassVar[int]
     commit_id: str
     kind: RefKind
     can_pin: bool
-    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ..., can_pin: _Optional[bool] = ...) -> None: ...
+    erasure_tag: int
+    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ..., can_pin: _Optional[bool] = ..., erasure_tag: _Optional[int] = ...) -> None: ...
 
 class FindMergeBaseRequest(_message.Message):
     __slots__ = ("repository", "left", "right")

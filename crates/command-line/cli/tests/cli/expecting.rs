@@ -148,7 +148,12 @@ async fn a_commit_expects_the_digest_that_was_shown() {
 async fn a_shortened_id_is_completed_unless_a_ref_has_its_name() {
     let lake = Lake::start().await;
     let words = ["merge", "braid://lake/side", "main", "--expect-source", "bbbbbbb"];
-    let found = proto::ResolvedRef { commit_id: id('b'), kind: proto::RefKind::Commit.into(), can_pin: true };
+    let found = proto::ResolvedRef {
+        commit_id: id('b'),
+        kind: proto::RefKind::Commit.into(),
+        can_pin: true,
+        erasure_tag: 0,
+    };
     lake.on("RefService/ResolveRef", Reply::ok(&found));
     lake.on(PUBLISH, Reply::ok(&commit()));
     assert_eq!(ran(&lake, &words).await.exit, Exit::Done);
@@ -188,7 +193,12 @@ async fn an_expectation_that_could_not_be_kept_is_refused() {
 #[tokio::test]
 async fn a_commit_set_sends_a_state_for_each_line() {
     let lake = Lake::start().await;
-    let found = proto::ResolvedRef { commit_id: id('a'), kind: proto::RefKind::Commit.into(), can_pin: true };
+    let found = proto::ResolvedRef {
+        commit_id: id('a'),
+        kind: proto::RefKind::Commit.into(),
+        can_pin: true,
+        erasure_tag: 0,
+    };
     lake.on("RefService/ResolveRef", Reply::ok(&found));
     lake.on("PublishService/PublishSet", Reply::ok(&proto::CommitSetResponse { commits: vec![commit(); 2] }));
     let lines = r#"{"op": "commit", "branch": "braid://lake/dev", "message": "m"}

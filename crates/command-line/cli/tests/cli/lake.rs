@@ -104,7 +104,10 @@ impl Lake {
     /// Says once that the branch has uncommitted changes, for which its commit cannot stand.
     pub(crate) fn change_without_commit(&self) {
         let (commit_id, kind) = ("c".repeat(64), proto::RefKind::Branch.into());
-        self.on("RefService/ResolveRef", Reply::ok(&proto::ResolvedRef { commit_id, kind, can_pin: false }));
+        self.on(
+            "RefService/ResolveRef",
+            Reply::ok(&proto::ResolvedRef { commit_id, kind, can_pin: false, erasure_tag: 0 }),
+        );
     }
 
     /// Returns the response that lists all objects.
@@ -243,6 +246,7 @@ impl Kept {
                     commit_id: "c".repeat(64),
                     kind: kind.into(),
                     can_pin: true,
+                    erasure_tag: 0,
                 }))
             }
             "ObjectService/StatObject" => {

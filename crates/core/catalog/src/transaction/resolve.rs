@@ -1,5 +1,7 @@
 //! Resolution of ref expressions.
 
+use std::sync::Arc;
+
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::limits::COMMIT_PREFIX_CHARS;
 use braid_types::{
@@ -28,6 +30,8 @@ pub struct ResolvedExpression {
     pub view: RefView,
     /// The branch, if the expression is a branch without a time, `~` and `^`.
     pub branch: Option<(BranchName, BranchRecord)>,
+    /// The storage namespace of the repository.
+    pub namespace: Arc<str>,
     /// Whether the base is a commit that was prepared for checks.
     pub(crate) is_prepared: bool,
     /// The name that reaches the commit directly, if the base does not: it had a time, was a shortened id, or a part of a tag's name.
@@ -104,7 +108,16 @@ pub(crate) async fn look_up(
     let branch = branch.filter(|_| expression.modifiers().is_empty());
     let is_shortened = kind == RefKind::Commit && CommitId::spelled_by(expression.base()).is_none();
     let direct_name = (as_of.is_some() || is_shortened).then(|| commit.to_hex());
-    Ok(ResolvedExpression { commit, kind, view: expression.view(), branch, is_prepared, direct_name })
+    let namespace = Arc::clone(&repository.storage_namespace);
+    Ok(ResolvedExpression {
+        commit,
+        kind,
+        view: expression.view(),
+        branch,
+        namespace,
+        is_prepared,
+        direct_name,
+    })
 }
 
 /// Returns whether the base of an expression has the form of a shortened id.
@@ -189,6 +202,7 @@ async fn whole_tag(
             kind: RefKind::Tag,
             view: RefView::Unspecified,
             branch: None,
+            namespace: Arc::clone(&repository.storage_namespace),
             is_prepared: false,
             direct_name: Some(expression.text().to_owned()),
         });

@@ -230,7 +230,8 @@ pub(crate) async fn resolve_ref(
             .principal
             .rights
             .reads_alike(repository.as_str(), [reference.base(), &found.commit.to_hex()]);
-    Ok(wire::ResolvedRef { commit_id: found.commit, kind: found.kind, can_pin })
+    let erasure_tag = service.namespaces.erased().compute_tag(&found.namespace);
+    Ok(wire::ResolvedRef { commit_id: found.commit, kind: found.kind, can_pin, erasure_tag })
 }
 
 /// Returns the merge base of two refs.

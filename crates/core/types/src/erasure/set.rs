@@ -1,7 +1,7 @@
 //! All erased data of an installation, in memory.
 
 use super::{DataId, DataRef, Tombstone};
-use crate::Result;
+use crate::{IdentityHasher, Result};
 
 /// With this many bits for each id, at most 1 of 64 other entries needs a cryptographic hash.
 const HINT_BITS: usize = 64;
@@ -43,6 +43,17 @@ impl ErasedData {
     /// Returns whether the repository in a storage namespace may have erased data. If not, its merges need not look for any.
     pub fn concerns(&self, namespace: &str) -> bool {
         self.is_unconfined || !self.is_empty() && self.get(DataId::of_namespace(namespace)).is_some()
+    }
+
+    /// Returns a number that changes with the set, or 0 if that does not [concern](Self::concerns) a storage namespace.
+    pub fn compute_tag(&self, namespace: &str) -> u64 {
+        if !self.concerns(namespace) {
+            return 0;
+        }
+        let counted = IdentityHasher::new().int64(self.ids.len() as i64);
+        let hasher =
+            self.tombstones.iter().fold(counted, |hasher, each| hasher.bytes(each.erasure.as_bytes()));
+        u64::from_be_bytes(*hasher.finish().first_chunk().expect("a hash has 32 bytes")).max(1)
     }
 
     /// Returns whether nothing is erased.
@@ -102,6 +113,10 @@ mod tests {
         };
         assert_eq!(concerned(Vec::new()), [false, false]);
         assert_eq!(concerned(vec![confined.clone()]), [true, false]);
+        let first = ErasedData::new(vec![confined.clone()]);
+        let second = ErasedData::new(vec![confined.clone(), (erasure(2), vec![DataId([7; 16])])]);
+        assert_eq!(first.compute_tag("s3://b/b"), 0);
+        assert!(![0, second.compute_tag("s3://b/a")].contains(&first.compute_tag("s3://b/a")));
         assert_eq!(concerned(vec![confined, (erasure(2), vec![DataId([7; 16])])]), [true, true]);
     }
 
