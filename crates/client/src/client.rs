@@ -233,6 +233,10 @@ impl Client {
         &self.shared.id_prefixes
     }
 
+    pub(crate) fn random(&self) -> &dyn Random {
+        &*self.shared.random
+    }
+
     pub(crate) fn clock(&self) -> &dyn Clock {
         &*self.shared.clock
     }

@@ -94,7 +94,7 @@ pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};
 pub use credentials::{Credentials, CredentialsFileError, RenewableCredentials};
 pub use transfer::{
-    Body, FileBody, IN_PARTS_ABOVE, Progress, SentParts, TransferError, TransferLimit, TransferPermit,
-    UploadOptions,
+    Body, FileBody, IN_PARTS_ABOVE, Progress, ResumableFile, SentParts, TransferError, TransferLimit,
+    TransferPermit, UploadOptions,
 };
 pub use warnings::Warnings;

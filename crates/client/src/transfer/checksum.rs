@@ -71,6 +71,23 @@ pub(super) fn needs_md5(recorded: &Recorded, found: &ObservedObject, crc: Option
     }
 }
 
+/// Judges all data of an entry by the checksums that it has passed through, assuming that its storage is a copy.
+pub(super) fn judge_received(
+    entry: &Entry,
+    found: &ObservedObject,
+    crc: Option<&Crc>,
+    md5: Option<&str>,
+) -> Verdict {
+    if !crc.is_none_or(Crc::is_right) {
+        return Verdict::Other;
+    }
+    let recorded = recorded_as_copy(entry);
+    match md5 {
+        Some(md5) => recorded.judge_whole(found, md5),
+        None => recorded.judge(found),
+    }
+}
+
 /// Returns whether data with this MD5 was stored under `tag`.
 pub(super) fn stored_as(md5: &str, tag: &str, tags_are_md5: bool) -> bool {
     md5 == tag || !(tags_are_md5 && looks_like_md5(tag))

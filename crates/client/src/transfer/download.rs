@@ -14,7 +14,7 @@ use reqwest::Response;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
+use super::checksum::{found_in, judge_received, needs_md5, recorded_as_copy, stored_crc};
 use super::erased::refuse_erased;
 use super::store::{Next, Refusal, traced};
 use super::window::Ending;
@@ -106,25 +106,39 @@ impl Client {
             match got {
                 Ok(()) => match writing.verdict(&download.object) {
                     Verdict::Other if writing.begin_again() => {}
-                    Verdict::Other | Verdict::NeedsMd5 => {
-                        return Err(mismatch(&download.object, writing.found(), "").into());
-                    }
-                    Verdict::Unproven => {
-                        let (found, md5) = (writing.found().clone(), writing.md5());
-                        let settled =
-                            self.settle((repository, reference), &download.object, found, md5.as_deref());
-                        if settled.await? == Verdict::Unproven {
-                            tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
-                        }
+                    verdict => {
+                        let (at, found, md5) =
+                            ((repository, reference), writing.found().clone(), writing.md5());
+                        self.accept_received(at, &download.object, found, verdict, md5.as_deref()).await?;
                         return writing.deliver(&download.object).await;
                     }
-                    Verdict::Same => return writing.deliver(&download.object).await,
                 },
                 Err(refusal) => {
                     next = self
                         .recover_download((repository, reference), &download.object, refusal, &mut retries)
                         .await?;
                 }
+            }
+        }
+    }
+
+    /// Fails unless all data of an object, which has got this verdict, may be used.
+    pub(super) async fn accept_received(
+        &self,
+        at: (&RepositoryName, &RefExpression),
+        object: &Object,
+        found: ObservedObject,
+        verdict: Verdict,
+        md5: Option<&str>,
+    ) -> Result<(), Error> {
+        match verdict {
+            Verdict::Same => Ok(()),
+            Verdict::Other | Verdict::NeedsMd5 => Err(mismatch(object, &found, "")),
+            Verdict::Unproven => {
+                if self.settle(at, object, found, md5).await? == Verdict::Unproven {
+                    tracing::warn!(path = %object.path, "data was checked by its size only: its entity tag has changed");
+                }
+                Ok(())
             }
         }
     }
@@ -335,13 +349,6 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
 
     /// Judges the received data, assuming that its storage is a copy.
     fn verdict(&self, object: &Object) -> Verdict {
-        if !self.stored.as_ref().is_none_or(Crc::is_right) {
-            return Verdict::Other;
-        }
-        let recorded = recorded_as_copy(&object.entry);
-        match self.md5() {
-            Some(md5) => recorded.judge_whole(self.found(), &md5),
-            None => recorded.judge(self.found()),
-        }
+        judge_received(&object.entry, self.found(), self.stored.as_ref(), self.md5().as_deref())
     }
 }

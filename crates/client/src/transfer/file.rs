@@ -6,23 +6,25 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_types::integrity::{Crc, ObservedObject, Verdict};
 use braid_types::{Code, Error, RefExpression, RepositoryName};
-use braid_wire::{CACHED_DOWNLOAD, Download};
+use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use bytes::Bytes;
 use futures::future::try_join_all;
+use futures::{StreamExt, TryStreamExt, stream};
 use http::StatusCode;
 use http::header::CONTENT_RANGE;
 use reqwest::Response;
+use tokio::sync::SemaphorePermit;
 
 use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
 use super::download::{ended_early, mismatch, next_chunk};
 use super::erased::refuse_erased;
 use super::store::{Next, Refusal};
+use super::writer::{FileSink, FileWriter};
 use super::{Progress, TransferError};
 use crate::client::Client;
 
@@ -30,13 +32,14 @@ use crate::client::Client;
 pub(crate) const EXTRA_CONNECTIONS: usize = 7;
 
 /// The size of the smallest range that is worth a connection.
-const SMALLEST_RANGE: u64 = 16 << 20;
+pub(super) const SMALLEST_RANGE: u64 = 16 << 20;
 
 impl Client {
     /// Like [`Client::get`], but into an empty file that is not open for appending. An object of 32 MiB or more is fetched
     /// over up to 8 connections, unless only its MD5 can verify it.
     ///
-    /// The file gets its full length only after the data has been checked.
+    /// The file gets its full length only after the data has been checked. [`Client::download_file`] can also go on after an
+    /// interruption.
     ///
     /// # Errors
     /// Those of [`Client::get`].
@@ -60,36 +63,46 @@ impl Client {
         smallest_range: u64,
     ) -> Result<(), TransferError> {
         refuse_erased(&download.object)?;
-        let file = file.try_clone().map_err(|error| unwritable(&download, error))?;
-        let most_ranges = download.object.entry.size / smallest_range;
-        let first = match most_ranges < 2 || download.url.contains(CACHED_DOWNLOAD) {
-            true => None,
-            false => Some(self.request_whole(at, &mut download).await?),
-        };
+        let file = file.try_clone().map_err(|error| unwritable(&download.object, error))?;
+        let first =
+            match download.object.entry.size / smallest_range < 2 || download.url.contains(CACHED_DOWNLOAD) {
+                true => None,
+                false => Some(self.request_whole(at, &mut download).await?),
+            };
+        self.fill_file(at, download, first, FileWriter::new(Arc::new(file), None), progress, smallest_range)
+            .await
+    }
+
+    /// Writes and verifies all data. `first` is the response to a request for the whole object. Without it, the data comes in order.
+    pub(super) async fn fill_file(
+        &self,
+        at: (&RepositoryName, &RefExpression),
+        download: Download,
+        first: Option<Response>,
+        writer: FileWriter,
+        progress: Option<Progress>,
+        smallest_range: u64,
+    ) -> Result<(), TransferError> {
         let first = match first {
             Some(first) if can_be_split(&download, &first) => first,
             first => {
-                let mut sink = tokio::fs::File::from_std(file);
+                let mut sink = FileSink::new(writer);
                 return Box::pin(self.get_in_order(at, download, first, &mut sink, progress)).await;
             }
         };
-        let permits: Vec<_> =
-            (1..most_ranges).map_while(|_| self.extra_connections().try_acquire().ok()).collect();
-        let assembly = Assembly {
-            client: self,
-            at,
-            found: found_in(&first, &download.object.entry),
-            crc: stored_crc(first.headers()),
-            download,
-            file: Arc::new(file),
-            received: AtomicU64::new(0),
-            progress,
-        };
+        let permits = self.take_extra_connections(download.object.entry.size / smallest_range);
+        let (found, crc) = (found_in(&first, &download.object.entry), stored_crc(first.headers()));
+        let assembly = Assembly { crc, ..Assembly::new(self, at, download, found, writer, progress) };
         Box::pin(assembly.run(first, permits.len() as u64 + 1)).await
     }
 
+    /// Takes as many of the connections beside the first as are free, for this number of ranges.
+    fn take_extra_connections(&self, ranges: u64) -> Vec<SemaphorePermit<'_>> {
+        (1..ranges).map_while(|_| self.extra_connections().try_acquire().ok()).collect()
+    }
+
     /// Requests the whole object, with retries.
-    async fn request_whole(
+    pub(super) async fn request_whole(
         &self,
         (repository, reference): (&RepositoryName, &RefExpression),
         download: &mut Download,
@@ -122,12 +135,12 @@ fn can_be_split(download: &Download, whole: &Response) -> bool {
         && !needs_md5(&recorded, &found, stored_crc(whole.headers()).as_ref())
 }
 
-fn unwritable(download: &Download, source: io::Error) -> TransferError {
-    TransferError::Sink { path: download.object.path.to_string(), source }
+pub(super) fn unwritable(object: &Object, source: io::Error) -> TransferError {
+    TransferError::Sink { path: object.path.to_string(), source }
 }
 
 /// What the ranges of one download share.
-struct Assembly<'a> {
+pub(super) struct Assembly<'a> {
     client: &'a Client,
     at: (&'a RepositoryName, &'a RefExpression),
     download: Download,
@@ -135,7 +148,7 @@ struct Assembly<'a> {
     found: ObservedObject,
     /// The store's CRC, before the first byte.
     crc: Option<Crc>,
-    file: Arc<File>,
+    writer: FileWriter,
     received: AtomicU64,
     progress: Option<Progress>,
 }
@@ -144,14 +157,38 @@ struct Assembly<'a> {
 struct Share {
     missing: Range<u64>,
     crc: Option<Crc>,
+    writer: FileWriter,
     /// The last bytes of the object, which are written after the check.
     held: Bytes,
 }
 
-impl Assembly<'_> {
+impl<'a> Assembly<'a> {
+    pub(super) fn new(
+        client: &'a Client,
+        at: (&'a RepositoryName, &'a RefExpression),
+        download: Download,
+        found: ObservedObject,
+        writer: FileWriter,
+        progress: Option<Progress>,
+    ) -> Self {
+        Self { client, at, download, found, crc: None, writer, received: AtomicU64::new(0), progress }
+    }
+
+    /// Fetches the ranges that a file lacks. The caller verifies it.
+    pub(super) async fn fill_gaps(self, missing: Vec<Range<u64>>) -> Result<(), TransferError> {
+        self.count_received(
+            self.found.size - missing.iter().map(|range| range.end - range.start).sum::<u64>(),
+        );
+        let permits = self.client.take_extra_connections(missing.len() as u64);
+        let fetches: Vec<_> = missing.into_iter().map(|range| self.fetch(range, None)).collect();
+        let shares: Vec<Share> =
+            stream::iter(fetches).buffer_unordered(permits.len() + 1).try_collect().await?;
+        self.write_held(shares).await
+    }
+
     async fn run(self, first: Response, count: u64) -> Result<(), TransferError> {
         let size = self.found.size;
-        let start = |index| if index == count { size } else { size / count * index };
+        let start = |index| if index == count { size } else { self.writer.align(size / count * index) };
         let mut first = Some(first);
         let fetches: Vec<_> =
             (0..count).map(|index| self.fetch(start(index)..start(index + 1), first.take())).collect();
@@ -162,14 +199,24 @@ impl Assembly<'_> {
                 return Err(mismatch(&self.download.object, &self.found, "").into());
             }
         }
-        let held = shares.last().expect("there is a range").held.clone();
-        self.write(size - held.len() as u64, held).await
+        self.write_held(shares).await
+    }
+
+    async fn write_held(&self, shares: Vec<Share>) -> Result<(), TransferError> {
+        let Some(mut last) = shares.into_iter().find(|share| !share.held.is_empty()) else { return Ok(()) };
+        let held = last.held.clone();
+        self.write(&mut last, held).await
     }
 
     /// Fetches a range, and resumes it where an attempt fails.
     async fn fetch(&self, range: Range<u64>, mut first: Option<Response>) -> Result<Share, TransferError> {
         let (repository, reference) = self.at;
-        let mut share = Share { missing: range, crc: self.crc.clone(), held: Bytes::new() };
+        let mut share = Share {
+            writer: self.writer.start_at(range.start),
+            missing: range,
+            crc: self.crc.clone(),
+            held: Bytes::new(),
+        };
         let mut download = self.download.clone();
         let mut retries = self.client.retries();
         loop {
@@ -243,7 +290,6 @@ impl Assembly<'_> {
 
     /// Takes the next bytes of a range.
     async fn take(&self, share: &mut Share, chunk: Bytes) -> Result<(), TransferError> {
-        let offset = share.missing.start;
         let length = chunk.len() as u64;
         share.missing.start += length;
         if let Some(crc) = &mut share.crc {
@@ -252,18 +298,22 @@ impl Assembly<'_> {
         if share.missing.start == self.found.size {
             share.held = chunk;
         } else {
-            self.write(offset, chunk).await?;
+            self.write(share, chunk).await?;
         }
+        self.count_received(length);
+        Ok(())
+    }
+
+    fn count_received(&self, length: u64) {
         let received = self.received.fetch_add(length, Ordering::Relaxed) + length;
         if let Some(progress) = &self.progress {
             progress(received);
         }
-        Ok(())
     }
 
-    async fn write(&self, offset: u64, chunk: Bytes) -> Result<(), TransferError> {
-        let file = Arc::clone(&self.file);
-        let written = tokio::task::spawn_blocking(move || file.write_all_at(&chunk, offset)).await;
-        written.map_err(io::Error::other).flatten().map_err(|error| unwritable(&self.download, error))
+    async fn write(&self, share: &mut Share, chunk: Bytes) -> Result<(), TransferError> {
+        let written = share.writer.spawn_write(chunk).await.map_err(io::Error::other).flatten();
+        share.writer = written.map_err(|error| unwritable(&self.download.object, error))?;
+        Ok(())
     }
 }

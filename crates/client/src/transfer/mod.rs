@@ -4,6 +4,7 @@
 //! resumes. A URL that the store no longer accepts is renewed. Memory use does not grow with the size of the
 //! data.
 
+mod blocks;
 mod body;
 mod checksum;
 mod compare;
@@ -16,10 +17,13 @@ mod limit;
 mod parts;
 mod proxy;
 mod range;
+mod resumable;
+mod resume;
 mod stall;
 mod store;
 mod upload;
 mod window;
+mod writer;
 
 #[cfg(test)]
 mod tests;
@@ -32,6 +36,7 @@ pub use error::TransferError;
 pub(crate) use file::EXTRA_CONNECTIONS;
 pub use limit::{TransferLimit, TransferPermit};
 pub use parts::{IN_PARTS_ABOVE, SentParts};
+pub use resumable::ResumableFile;
 pub(crate) use store::{HttpClient, http_client};
 pub use upload::UploadOptions;
 pub(crate) use window::Window;

@@ -13,18 +13,18 @@ use super::store::{Act, Responder, Store, breaking, md5, path, reference, reposi
 use crate::transfer::EXTRA_CONNECTIONS;
 use crate::{Client, TransferError};
 
-const DATA: &[u8] = b"123456789";
+pub(super) const DATA: &[u8] = b"123456789";
 const CRC: &str = "rosUhgp5mIg=";
-const IN_PARTS: &str = "0123456789abcdef0123456789abcdef-2";
+pub(super) const IN_PARTS: &str = "0123456789abcdef0123456789abcdef-2";
 const ALL_RANGES: [&str; 3] = ["", "bytes=3-5", "bytes=6-8"];
 
 /// What the store is about to send.
-struct Answer {
+pub(super) struct Answer {
     status: u16,
     etag: String,
-    crc: Option<&'static str>,
+    pub(super) crc: Option<&'static str>,
     content_range: Option<String>,
-    data: Vec<u8>,
+    pub(super) data: Vec<u8>,
     /// Whether the connection breaks after one byte.
     breaks: bool,
 }
@@ -34,7 +34,7 @@ fn range_of(request: &http::Request<Bytes>) -> &str {
 }
 
 /// Starts a store of `DATA`. `change` gets the `Range` header of each request, and its answer.
-async fn store(etag: &str, change: impl Fn(&str, &mut Answer) + Send + Sync + 'static) -> Store {
+pub(super) async fn store(etag: &str, change: impl Fn(&str, &mut Answer) + Send + Sync + 'static) -> Store {
     let own_etag = etag.to_owned();
     let respond: Responder = Arc::new(move |request| {
         let range = range_of(request).strip_prefix("bytes=").and_then(|range| range.split_once('-'));
@@ -87,7 +87,7 @@ async fn download(client: &Client) -> Result<Vec<u8>, Code> {
     Ok(content)
 }
 
-fn ranges(store: &Store) -> Vec<String> {
+pub(super) fn ranges(store: &Store) -> Vec<String> {
     let mut ranges: Vec<_> = store.requests().iter().map(|request| range_of(request).to_owned()).collect();
     ranges.sort();
     ranges

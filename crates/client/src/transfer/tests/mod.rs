@@ -4,6 +4,7 @@ mod download;
 mod erased;
 mod file;
 mod limited;
+mod resume;
 mod shared_cases;
 mod store;
 mod upload;

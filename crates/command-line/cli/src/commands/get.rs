@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use braid_client::{Client, Download};
-use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, Random};
+use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, Random, Time};
 use clap::Args;
 use tokio::task::spawn_blocking;
 
@@ -40,7 +40,8 @@ outside of the target folder: objects whose names cannot be file names are liste
 So are lakectl's symlinks, and objects that would land in a server's data folder or in a working copy below the target. Link files
 are skipped.
 
---changed leaves files alone that are there with the same size and checksum: use it to continue an interrupted download.
+--changed leaves files alone that are there with the same size and checksum: use it to continue an interrupted download. A file of
+8 MiB or more goes on where it stopped, with or without that option.
 
 --delete first deletes the folder's files that have no object in the directory. Symlinks, `.git`, Braid's own files and what
 patterns or `.braidignore` leave out are not deleted, and nothing is if the directory is empty.
@@ -149,7 +150,7 @@ impl Get {
             return Ok(Exit::Done);
         }
         let meter = Meter::start(session.console, Some(download.object.entry.size));
-        let fetching = self.fetching(&session.client, &*session.random, meter);
+        let fetching = self.fetching(&session.client, &*session.random, session.clock.now(), meter);
         let what = format!("download '{path}'");
         let fetched = fetch_one(&fetching, &target, name, download).await;
         let size = fetched.map_err(|error| error.into_failure(&what))?;
@@ -183,7 +184,10 @@ impl Get {
                 Arc::new(object_paths(&session.client, &self.source.repository, &reference, &prefix).await?);
             self.delete_surplus(Arc::clone(&spared), target, &mut tally, session).await?;
         }
-        let fetching = Fetching { reference, ..self.fetching(&session.client, &*session.random, meter) };
+        let fetching = Fetching {
+            reference,
+            ..self.fetching(&session.client, &*session.random, session.clock.now(), meter)
+        };
         let (transferred, words) = (fetching.transferred.clone(), session.words.clone());
         if !self.dry_run {
             session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
@@ -257,11 +261,17 @@ impl Get {
         Ok(())
     }
 
-    fn fetching<'a>(&'a self, client: &'a Client, random: &'a dyn Random, meter: Meter) -> Fetching<'a> {
+    fn fetching<'a>(
+        &'a self,
+        client: &'a Client,
+        random: &'a dyn Random,
+        now: Time,
+        meter: Meter,
+    ) -> Fetching<'a> {
         let (repository, reference) = (&self.source.repository, self.source.reference.clone());
         let (filter, changed, dry_run) = (self.filters.filter(), self.changed, self.dry_run);
         let transferred = Transferred::default();
-        Fetching { client, repository, reference, random, filter, changed, dry_run, meter, transferred }
+        Fetching { client, repository, reference, random, now, filter, changed, dry_run, meter, transferred }
     }
 }
 

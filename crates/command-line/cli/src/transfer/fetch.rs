@@ -5,9 +5,9 @@ use std::future::ready;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use braid_client::{Body, Client, Download, Object, StreamDownloads, TransferLimit};
+use braid_client::{Body, Client, Download, Object, ResumableFile, StreamDownloads, TransferLimit};
 use braid_types::erasure::Tombstone;
-use braid_types::{PathPrefix, Random, RefExpression, RepositoryName};
+use braid_types::{PathPrefix, Random, RefExpression, RepositoryName, Time};
 use futures::{StreamExt, TryStreamExt};
 
 use crate::console::Console;
@@ -29,6 +29,8 @@ pub(crate) struct Fetching<'a> {
     pub(crate) repository: &'a RepositoryName,
     pub(crate) reference: RefExpression,
     pub(crate) random: &'a dyn Random,
+    /// The time at which the command began.
+    pub(crate) now: Time,
     /// Selects the objects to download under a prefix.
     pub(crate) filter: &'a Filter,
     /// Whether to skip existing files that have the same data.
@@ -141,23 +143,33 @@ pub(crate) async fn fetch_one(
 ) -> Result<u64, TransferError> {
     let size = download.object.entry.size;
     let from = (fetching.client, fetching.repository, &fetching.reference);
-    fetch_partial(from, download, (target, name), fetching.random, &fetching.meter).await?.keep().await?;
+    let partial =
+        fetch_partial(from, download, (target, name), fetching.random, fetching.now, &fetching.meter).await?;
+    partial.keep().await?;
     fetching.transferred.add(size);
     Ok(size)
 }
 
-/// Downloads and verifies an object. Returns its file, which does not have its name yet.
+/// Downloads and verifies an object. Returns its file, which does not have its name yet. A large one goes on where an earlier
+/// run has stopped.
 pub(crate) async fn fetch_partial(
     (client, repository, reference): (&Client, &RepositoryName, &RefExpression),
     download: Download,
     (target, name): (&Target, LocalName),
     random: &dyn Random,
+    now: Time,
     meter: &Meter,
 ) -> Result<Partial, TransferError> {
     let (mut data, progress) = (Vec::new(), Some(meter.of_one()));
     if download.object.entry.size <= RECEIVED_FIRST {
         Box::pin(client.get(repository, reference, download, &mut data, progress)).await?;
         return target.begin(name, data, random).await;
+    }
+    if download.object.entry.size >= ResumableFile::MIN_BYTES
+        && let Some(file) = target.open_resumable(name.clone(), now).await?
+    {
+        Box::pin(client.resume(repository, reference, download, &file, progress)).await?;
+        return target.adopt(name, file).await;
     }
     let partial = target.begin(name, data, random).await?;
     client.get_file(repository, reference, download, partial.file(), progress).await?;

@@ -2,19 +2,21 @@
 //!
 //! The folder is opened once. Every later access starts from that handle, goes component by component and
 //! follows no symlink, so it cannot escape the folder even under concurrent changes. A file is written under
-//! a temporary name and renamed when complete; the temporary file is removed if the download is aborted.
+//! a temporary name and renamed when complete; the temporary file is removed if the download is aborted, unless it can be resumed.
 //!
 //! An ignore file is replaced or deleted only through [`change_rules`].
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
+use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use braid_client::ResumableFile;
 use braid_ignores::HELD_FILE;
-use braid_types::Random;
+use braid_types::{Random, Time};
 use cap_fs_ext::DirExt;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
@@ -39,6 +41,8 @@ struct Root {
     path: PathBuf,
     /// The real paths of the folders whose ignore files were written or deleted.
     with_new_rules: Mutex<BTreeSet<PathBuf>>,
+    /// The subfolders from which abandoned downloads were removed.
+    swept: Mutex<BTreeSet<Vec<OsString>>>,
 }
 
 impl Root {
@@ -60,7 +64,12 @@ impl Target {
     pub(crate) fn existing(path: &Path) -> Result<Self, Failure> {
         let opened = Dir::open_ambient_dir(path, ambient_authority());
         let folder = opened.map_err(Failure::local(format!("open folder '{}'", path.display())))?;
-        Ok(Self(Arc::new(Root { folder, path: real_path(path), with_new_rules: Mutex::default() })))
+        Ok(Self(Arc::new(Root {
+            folder,
+            path: real_path(path),
+            with_new_rules: Mutex::default(),
+            swept: Mutex::default(),
+        })))
     }
 
     /// Warns of the files that are held back where ignore files have changed. A file that `is_tracked`, by its path in the folder, is
@@ -97,7 +106,7 @@ impl Target {
     }
 
     /// Opens the file `name` for reading. Returns `None` if it is missing or not a file.
-    pub(crate) async fn open(&self, name: &LocalName) -> Option<std::fs::File> {
+    pub(crate) async fn open(&self, name: &LocalName) -> Option<File> {
         let (root, name) = (Arc::clone(&self.0), name.clone());
         on_disk(move || {
             let mut folder = root.folder.try_clone().ok()?;
@@ -143,26 +152,75 @@ impl Target {
     ) -> Result<Partial, TransferError> {
         let root = Arc::clone(&self.0);
         let temporary = temporary_name(random);
-        on_disk(move || begin(&root, name, temporary.into(), &data)).await?
+        on_disk(move || {
+            let partial = begin(&root, name, temporary, create)?;
+            partial.file().write_all(&data).map_err(TransferError::unwritable)?;
+            Ok::<_, TransferError>(partial)
+        })
+        .await?
+    }
+
+    /// Opens the unfinished download of the file `name`, or returns `None` if it cannot have one. The first one in each folder
+    /// removes those that were abandoned there by `now`.
+    ///
+    /// # Errors
+    /// [`TransferError::File`] if something is in the way.
+    pub(crate) async fn open_resumable(
+        &self,
+        name: LocalName,
+        now: Time,
+    ) -> Result<Option<ResumableFile>, TransferError> {
+        let root = Arc::clone(&self.0);
+        on_disk(move || {
+            let folder = enter_all(&root.folder, &name.folders)?;
+            check_way(&folder, name.file.as_ref())?;
+            let resumable = ResumableFile::open(&folder, &name.file).ok();
+            let is_first = root.swept.lock().unwrap_or_else(PoisonError::into_inner).insert(name.folders);
+            if is_first {
+                let _ = ResumableFile::remove_abandoned(&folder, now);
+            }
+            Ok::<_, TransferError>(resumable)
+        })
+        .await?
+    }
+
+    /// Takes a download that has been finished as the new data of the file `name`.
+    pub(crate) async fn adopt(
+        &self,
+        name: LocalName,
+        finished: ResumableFile,
+    ) -> Result<Partial, TransferError> {
+        let root = Arc::clone(&self.0);
+        let (temporary, file) = finished.into_parts();
+        on_disk(move || begin(&root, name, temporary, |_, _| Ok(file))).await?
     }
 }
 
-fn begin(root: &Root, name: LocalName, temporary: OsString, data: &[u8]) -> Result<Partial, TransferError> {
+/// `make` returns the file that has the name `temporary` in a folder.
+fn begin(
+    root: &Root,
+    name: LocalName,
+    temporary: String,
+    make: impl FnOnce(&Dir, &str) -> io::Result<File>,
+) -> Result<Partial, TransferError> {
     let folder = enter_all(&root.folder, &name.folders)?;
     let replaced = check_way(&folder, name.file.as_ref())?;
-    let mut options = OpenOptions::new();
-    let file = folder.open_with(&temporary, options.write(true).create_new(true))?.into_std();
+    let file = make(&folder, &temporary)?;
     let rules = root.find_rules(&name.folders, &name.file);
-    let partial = Partial { folder, temporary, name: name.file, file, rules, is_kept: false };
+    let partial =
+        Partial { folder, temporary: temporary.into(), name: name.file, file, rules, is_kept: false };
     if let Some(replaced) = replaced {
         take_mode(&partial.file, &replaced)?;
     }
-    partial.file().write_all(data).map_err(TransferError::unwritable)?;
     Ok(partial)
 }
 
+fn create(folder: &Dir, name: &str) -> io::Result<File> {
+    Ok(folder.open_with(name, OpenOptions::new().read(true).write(true).create_new(true))?.into_std())
+}
+
 /// Gives a new file the permissions of the one that it replaces, so that a private file stays private. New data never gets setuid.
-fn take_mode(file: &std::fs::File, replaced: &Metadata) -> io::Result<()> {
+fn take_mode(file: &File, replaced: &Metadata) -> io::Result<()> {
     let mode = cap_std::fs::MetadataExt::mode(replaced) & 0o777;
     // A file system with one mode for all files may refuse to set it.
     if file.metadata()?.permissions().mode() & 0o777 != mode {
@@ -229,7 +287,7 @@ pub(crate) struct Partial {
     folder: Dir,
     temporary: OsString,
     name: OsString,
-    file: std::fs::File,
+    file: File,
     /// The real path of its folder, if it is an ignore file.
     rules: Option<PathBuf>,
     is_kept: bool,
@@ -237,7 +295,7 @@ pub(crate) struct Partial {
 
 impl Partial {
     /// Returns the file for the data.
-    pub(crate) fn file(&self) -> &std::fs::File {
+    pub(crate) fn file(&self) -> &File {
         &self.file
     }
 

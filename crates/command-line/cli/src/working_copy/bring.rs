@@ -61,7 +61,6 @@ impl WorkingCopy {
         console: &mut Console,
     ) -> Result<Preview, Failure> {
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
-        if self.may_differ_from(goal) {
             let mut files = self.files_at(goal).await?;
             left_out = self.leave_out(&mut files);
             targets = self.index.differences(files);
@@ -202,10 +201,8 @@ impl WorkingCopy {
         console: &mut Console,
     ) -> Result<(), Failure> {
         assert!(preview.plan.conflicts.is_empty(), "a plan with conflicts is never carried out");
-        for path in &preview.scan.leftovers {
-            // One that stays is still no change.
-            let _ = std::fs::remove_file(self.folder.join(path));
-        }
+        let resumable = preview.plan.list_resumable();
+        self.remove_leftovers(preview.scan.leftovers.iter().filter(|path| !resumable.contains(*path)));
         let (failed, mut refused) = (tally.failed(), BTreeSet::new());
         if !preview.plan.is_empty() {
             self.begin(goal, &preview.plan)?;
@@ -233,6 +230,7 @@ impl WorkingCopy {
         if tally.failed() > failed {
             return Ok(());
         }
+        self.remove_leftovers(preview.scan.leftovers.iter().filter(|path| resumable.contains(*path)));
         if self.may_differ_from(goal) {
             self.index.is_complete = preview.left_out.is_empty() && refused.is_empty();
         }
@@ -246,6 +244,13 @@ impl WorkingCopy {
         }
         self.written.extend(preview.alike.iter().cloned());
         self.arrive(goal.source.clone(), goal.commit)
+    }
+
+    fn remove_leftovers<'a>(&self, paths: impl Iterator<Item = &'a String>) {
+        for path in paths {
+            // One that stays is still no change.
+            let _ = std::fs::remove_file(self.folder.join(path));
+        }
     }
 
     /// Records the steps to come. Only the file keeps them: a process that lives to save the index again has

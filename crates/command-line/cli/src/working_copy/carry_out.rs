@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fs, io};
 
 use braid_client::{Client, Download, StreamDownloads, TransferLimit};
-use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression};
+use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression, Time};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use walkdir::WalkDir;
 
@@ -41,6 +41,8 @@ type Wanted = (String, Result<Download, Error>);
 pub(crate) struct PlanExecutor<'a> {
     client: Client,
     random: Arc<dyn Random>,
+    /// The time at which the update began.
+    now: Time,
     folder: PathBuf,
     target: Target,
     source: Source,
@@ -66,6 +68,7 @@ impl<'a> PlanExecutor<'a> {
         Ok(Self {
             client: copy.client.limited_by(&limit),
             random: copy.random.clone(),
+            now: copy.clock.now(),
             folder: copy.folder.clone(),
             target: Target::existing(&copy.folder)?,
             source: copy.link.source.clone(),
@@ -210,7 +213,8 @@ impl<'a> PlanExecutor<'a> {
         let name = LocalName::new(path).map_err(TransferError::file)?;
         let _permit = self.limit.admit(download.object.entry.size).await;
         let from = (&self.client, &self.source.repository, &self.commit);
-        let partial = fetch_partial(from, download, (&self.target, name), &*self.random, meter).await?;
+        let partial =
+            fetch_partial(from, download, (&self.target, name), &*self.random, self.now, meter).await?;
         partial.file().set_modified(time(version.modified)).map_err(TransferError::file)?;
         self.check_unchanged(path)?;
         partial.keep_now()?;

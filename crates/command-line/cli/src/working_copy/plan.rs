@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::transfer::is_of_git;
+use braid_client::ResumableFile;
+
+use crate::transfer::{file_name, is_of_git};
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::{Prefer, Step, step};
 use crate::working_copy::doubts::{Doubt, doubts};
@@ -139,6 +141,16 @@ impl Plan {
     /// Returns whether there is nothing to do.
     pub(crate) fn is_empty(&self) -> bool {
         self.fetch.is_empty() && self.delete.is_empty() && self.merge.is_empty()
+    }
+
+    /// Returns the paths of the unfinished downloads that its own would go on with.
+    pub(crate) fn list_resumable(&self) -> BTreeSet<String> {
+        let large = self.fetch.iter().filter(|(_, version)| version.size >= ResumableFile::MIN_BYTES);
+        let locate = |path: &str| {
+            let name = file_name(path);
+            format!("{}{}", &path[..path.len() - name.len()], ResumableFile::derive_name(name.as_ref()))
+        };
+        large.map(|(path, _)| locate(path)).collect()
     }
 
     /// Decides about what is in the way of the files to write, unless it is deleted anyway. If the folder wins,

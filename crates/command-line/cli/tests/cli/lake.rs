@@ -54,6 +54,8 @@ struct Kept {
     asked: Vec<(String, Bytes)>,
     /// Paths whose download stalls halfway.
     stalled: BTreeSet<String>,
+    /// The header `Range` of each download, or an empty text.
+    ranges: Vec<String>,
     /// Paths whose stored data is corrupt.
     corrupted: BTreeSet<String>,
     /// Paths that uploads and links are refused for.
@@ -150,6 +152,18 @@ impl Lake {
 
     pub(crate) fn stall(&self, path: &str) {
         self.kept.lock().unwrap().stalled.insert(path.to_owned());
+    }
+
+    /// Lets all downloads run to their end from now on.
+    pub(crate) fn end_stalls(&self) {
+        self.kept.lock().unwrap().stalled.clear();
+    }
+
+    /// Returns the header `Range` of each download since the last call, sorted. It is empty for a whole object.
+    pub(crate) fn take_ranges(&self) -> Vec<String> {
+        let mut ranges = std::mem::take(&mut self.kept.lock().unwrap().ranges);
+        ranges.sort();
+        ranges
     }
 
     pub(crate) fn corrupt(&self, path: &str) {
@@ -548,7 +562,9 @@ async fn upload(State(lake): State<Lake>, Path(key): Path<String>, body: Bytes) 
     ([("etag", tag)], StatusCode::OK).into_response()
 }
 
-async fn download(State(lake): State<Lake>, Path(key): Path<String>) -> Response {
+async fn download(State(lake): State<Lake>, Path(key): Path<String>, headers: HeaderMap) -> Response {
+    let range = headers.get("range").map_or("", |range| range.to_str().unwrap());
+    lake.kept.lock().unwrap().ranges.push(range.to_owned());
     if !lake.load.serve().await {
         return StatusCode::TOO_MANY_REQUESTS.into_response();
     }
@@ -561,6 +577,12 @@ async fn download(State(lake): State<Lake>, Path(key): Path<String>) -> Response
     };
     let data = if corrupted { Bytes::from(vec![0; data.len()]) } else { data };
     let tag = format!("\"{tag}\"");
+    if let Some((first, last)) = range.trim_start_matches("bytes=").split_once('-')
+        && let (Ok(first), Ok(last)) = (first.parse::<usize>(), last.parse::<usize>())
+    {
+        let headers = [("etag", tag), ("content-range", format!("bytes {first}-{last}/{}", data.len()))];
+        return (StatusCode::PARTIAL_CONTENT, headers, Body::from(data.slice(first..=last))).into_response();
+    }
     let length = data.len().to_string();
     let body = if stalled { half_of(&lake, &data) } else { Body::from(data) };
     ([("etag", tag), ("content-length", length)], body).into_response()

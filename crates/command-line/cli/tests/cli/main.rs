@@ -24,6 +24,7 @@ mod receipts;
 mod refs_dump;
 mod refusing;
 mod replacing;
+mod resuming;
 mod running;
 mod sending;
 mod settings;
