@@ -7,7 +7,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Start", "demo up migrate repo whoami info completion"),
     ("More on objects", "cat stat find du attr mv apply import warm mount umount table"),
     ("More on versions", "show blame reflog contains merge-base revert cherry-pick commit-set check"),
-    ("Working copies", "init clone status pull checkout select reset"),
+    ("Working copies", "init clone status pull checkout select reset cache"),
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit secret key"),
     ("Administration", "job gc erase fsck pack backup dump restore host admin"),

@@ -17,6 +17,7 @@ OWN_NAMES = {
     "selection": re.compile(r"(^|/)\.braid-selection(/|$)", re.IGNORECASE),
     "unfinished download": re.compile(r"(^|/)\.braid-[0-9a-f]{16}\.part(/|$)"),
     "list of held-back files": re.compile(r"(^|/)\.braid-held-back(/|$)", re.IGNORECASE),
+    "cached file": re.compile(r"/braid/cached-files/"),
     "index": re.compile(r"/braid/working-copies/"),
 }
 DATA_FOLDER_FORMAT = b"braid data folder\n"

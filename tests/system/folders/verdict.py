@@ -85,7 +85,9 @@ class Verdict:
                 self.add(f"downloaded {own or 'stray file'}", f"{path} has {new[:80]}")
 
     def _is_bookkeeping(self, path, new):
-        """Returns whether Braid may give its own file this content. Only objects have marks."""
+        """Returns whether Braid may give its own file this content. Only objects and cached files have marks."""
+        if OWN_NAMES["cached file"].search(path):
+            return True
         if OWN_NAMES["unfinished download"].search(path):
             return b"planted" not in (new or b"")
         if new is not None and MARK.search(new):

@@ -66,6 +66,8 @@ UNEXERCISED = {
         "PullRequest": "merge",
     },
     "It makes no request.": {
+        "braid": "cache",
+        "braid cache": "clear",
         "Client": "close repository",
         "Dataset": "checkpoint load_state_dict resume set_epoch state_dict",
         "Repository": "branch ref",

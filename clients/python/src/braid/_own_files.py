@@ -18,6 +18,7 @@ _ENDS = {
     "an unfinished download": r"\.braid-[0-9a-fA-F]{16}\.part",
     "a list of files that are held back": f"(?ai:{re.escape(HELD_BACK_FILE)})",
     "the index of a working copy": "braid/working-copies/[0-9a-fA-F]{64}",
+    "a part of the cache of working copies": "braid/cached-files/[0-9a-fA-F]{64}",
     "the session of a login": "braid/sessions/[0-9a-fA-F]{32}",
 }
 _END = re.compile("/(?:" + "|".join(f"({end})" for end in _ENDS.values()) + r")\Z")

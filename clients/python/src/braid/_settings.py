@@ -73,6 +73,8 @@ def _from_file(named: str | None, folder: Path | None) -> Layer:
         layer: Layer = tomllib.loads(read_text(path))
     except tomllib.TOMLDecodeError as error:
         raise InvalidArgumentError(f"configuration file '{path}' is not TOML: {error}") from None
+    # Only the command line has a file cache.
+    layer.pop("file_cache_size", None)
     known = _ALL - {"token"}
     for name, value in layer.items():
         if name not in known or not isinstance(value, str):

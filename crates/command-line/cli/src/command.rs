@@ -4,7 +4,7 @@ use clap::{Parser, Subcommand};
 
 use crate::commands::backup::BackupAction;
 use crate::commands::{
-    admin, apply, attr, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit,
+    admin, apply, attr, audit, blame, branch, cache, can_i, cat, check, checkout, cherry_pick, clone, commit,
     commit_set, completion, consumer, contains, cp, diff, du, dump, erase, find, fsck, gc, get, grant, group,
     import, info, init, job, log, login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put,
     reflog, repo, reset, restore, revert, rm, secret, select, show, stat, status, table, tag, token, user,
@@ -85,6 +85,8 @@ pub enum Command {
     Select(select::Select),
     /// Put files of a working copy back as they were committed
     Reset(reset::Reset),
+    /// Show or empty the local cache of files that working copies have switched away from
+    Cache(cache::Cache),
     /// Commit the changes of a branch or of a working copy
     Commit(commit::Commit),
     /// Import objects from a bucket without copying them
@@ -241,6 +243,7 @@ impl Command {
             Self::Select(command) => Box::pin(command.run(session)).await,
             Self::Checkout(command) => Box::pin(command.run(session)).await,
             Self::Reset(command) => Box::pin(command.run(session)).await,
+            Self::Cache(command) => command.run(session).await,
             Self::Commit(command) => Box::pin(command.run(session)).await,
             Self::Import(command) => Box::pin(command.run(session)).await,
             Self::CommitSet(command) => Box::pin(command.run(session)).await,

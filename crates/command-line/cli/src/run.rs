@@ -15,7 +15,8 @@ use crate::io::Io;
 use crate::on_interrupt::OnInterrupt;
 use crate::options::{GlobalOptions, OutputFormat};
 use crate::session::Session;
-use crate::settings::{cache_folder, client_config, config_and_session};
+use crate::settings::{CommandSettings, cache_folder};
+use crate::working_copy::FileCache;
 
 /// Runs `command` and returns its exit code. Failures are printed on `io`'s standard error. Leaves no partial
 /// local state behind, even after an interrupt. Must be called within a Tokio runtime with time and I/O.
@@ -60,10 +61,10 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
     }
     // These two must work also when the file of the session is damaged.
     let configured = match command {
-        Command::Login(_) | Command::Logout(_) => config_and_session(&options, &environment),
-        _ => client_config(&options, &environment).map(|config| (config, None)),
+        Command::Login(_) | Command::Logout(_) => CommandSettings::read(&options, &environment),
+        _ => CommandSettings::read(&options, &environment).and_then(CommandSettings::take_login),
     };
-    let (config, login_file) = match configured {
+    let CommandSettings { config, login_file, file_cache_bytes } = match configured {
         Ok(configured) => configured,
         Err(failure) => return finish(Err(failure), &mut console, None).await,
     };
@@ -78,6 +79,9 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
             let (random, on_interrupt) = (random.clone(), OnInterrupt::default());
             let interrupted_work = on_interrupt.clone();
             let cache = cache_folder(&environment);
+            let file_cache = cache
+                .as_deref()
+                .map(|cache| FileCache::new(cache, file_cache_bytes, config.endpoints.join(",")));
             let warnings = Warnings::default();
             let session = Session {
                 client: client.accepting_inline().collecting_warnings(&warnings),
@@ -88,6 +92,7 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
                 clock,
                 random,
                 cache,
+                file_cache,
                 login_file: login_file.map(|file| (file, config.credentials.is_some())),
                 on_interrupt,
             };

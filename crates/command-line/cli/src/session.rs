@@ -11,6 +11,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::on_interrupt::OnInterrupt;
+use crate::working_copy::FileCache;
 
 /// Shared state of a command.
 pub(crate) struct Session<'a> {
@@ -25,6 +26,8 @@ pub(crate) struct Session<'a> {
     pub(crate) random: Arc<dyn Random>,
     /// The user's cache folder, if there is one.
     pub(crate) cache: Option<PathBuf>,
+    /// The file cache of working copies, which is in that folder.
+    pub(crate) file_cache: Option<FileCache>,
     /// The file for the session of `braid login`, and whether other credentials go before it.
     pub(crate) login_file: Option<(PathBuf, bool)>,
     pub(crate) on_interrupt: OnInterrupt,

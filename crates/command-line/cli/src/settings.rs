@@ -1,4 +1,4 @@
-//! Endpoint and credentials. In rising precedence: defaults, the session of `braid login`, configuration file, environment, flags.
+//! Endpoint, credentials and the size of the file cache. In rising precedence: defaults, the session of `braid login`, configuration file, environment, flags.
 
 #[cfg(test)]
 mod tests;
@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use braid_client::{ClientConfig, Credentials, DEFAULT_ENDPOINT, TlsOptions};
+use braid_types::parse_size;
 use braid_types::text_file::{text_of, to_utf8};
 use md5::{Digest, Md5};
 use serde::Deserialize;
@@ -14,6 +15,16 @@ use serde::Deserialize;
 use crate::failure::Failure;
 use crate::io::Environment;
 use crate::options::GlobalOptions;
+
+const DEFAULT_FILE_CACHE_BYTES: u64 = 10 << 30;
+
+/// The settings of a command.
+pub(crate) struct CommandSettings {
+    pub(crate) config: ClientConfig,
+    /// The file for the session of `braid login`, unless that session has been taken into `config`.
+    pub(crate) login_file: Option<PathBuf>,
+    pub(crate) file_cache_bytes: u64,
+}
 
 /// One layer of settings; also the schema of the configuration file.
 #[derive(Default, Deserialize)]
@@ -29,6 +40,8 @@ struct Layer {
     token_file: Option<PathBuf>,
     client_cert: Option<PathBuf>,
     client_key: Option<PathBuf>,
+    /// A text such as `10GiB`, or a number of bytes.
+    file_cache_size: Option<toml::Value>,
 }
 
 /// Returns the client configuration from the options, the environment and the configuration file. For
@@ -62,28 +75,34 @@ pub(crate) fn client_config(
     options: &GlobalOptions,
     environment: &Environment,
 ) -> Result<ClientConfig, Failure> {
-    let (mut config, session) = config_and_session(options, environment)?;
-    if let (None, Some(file)) = (&config.credentials, session.filter(|file| file.exists())) {
-        config.credentials = Some(Credentials::from_token_file(file)?);
-    }
-    Ok(config)
+    Ok(CommandSettings::read(options, environment)?.take_login()?.config)
 }
 
-/// Returns the configuration without the session of `braid login`, and the file of that session.
-pub(crate) fn config_and_session(
-    options: &GlobalOptions,
-    environment: &Environment,
-) -> Result<(ClientConfig, Option<PathBuf>), Failure> {
-    let file = from_file(options.config.as_deref(), environment)?;
-    let settings = from_options(options).over(from_environment(environment)).over(file);
-    let mut config = ClientConfig::new(settings.endpoint.as_deref().unwrap_or(DEFAULT_ENDPOINT));
-    config.tls =
-        TlsOptions { ca_certificates: settings.ca_file.as_deref().map(read).transpose()?, ..config.tls };
-    config.credentials = settings.credentials()?;
-    // A token goes only to the server that issued it.
-    let name = hex::encode(Md5::digest(config.endpoints.join(",")));
-    let session = default_file(environment).map(|file| file.with_file_name("sessions").join(name));
-    Ok((config, session))
+impl CommandSettings {
+    /// Reads all settings but the session of `braid login`.
+    pub(crate) fn read(options: &GlobalOptions, environment: &Environment) -> Result<Self, Failure> {
+        let file = from_file(options.config.as_deref(), environment)?;
+        let settings = from_options(options).over(from_environment(environment)).over(file);
+        let file_cache_bytes = settings.parse_file_cache_size()?;
+        let mut config = ClientConfig::new(settings.endpoint.as_deref().unwrap_or(DEFAULT_ENDPOINT));
+        config.tls =
+            TlsOptions { ca_certificates: settings.ca_file.as_deref().map(read).transpose()?, ..config.tls };
+        config.credentials = settings.credentials()?;
+        // A token goes only to the server that issued it.
+        let name = hex::encode(Md5::digest(config.endpoints.join(",")));
+        let login_file = default_file(environment).map(|file| file.with_file_name("sessions").join(name));
+        Ok(Self { config, login_file, file_cache_bytes })
+    }
+
+    /// Uses the session of `braid login` if there are no other credentials.
+    pub(crate) fn take_login(mut self) -> Result<Self, Failure> {
+        if let (None, Some(file)) =
+            (&self.config.credentials, self.login_file.take().filter(|file| file.exists()))
+        {
+            self.config.credentials = Some(Credentials::from_token_file(file)?);
+        }
+        Ok(self)
+    }
 }
 
 fn from_options(options: &GlobalOptions) -> Layer {
@@ -97,6 +116,7 @@ fn from_options(options: &GlobalOptions) -> Layer {
         token_file: options.token_file.clone(),
         client_cert: options.client_cert.clone(),
         client_key: options.client_key.clone(),
+        file_cache_size: None,
     }
 }
 
@@ -112,6 +132,7 @@ fn from_environment(environment: &Environment) -> Layer {
         token_file: text("BRAID_TOKEN_FILE").map(PathBuf::from),
         client_cert: text("BRAID_CLIENT_CERT").map(PathBuf::from),
         client_key: text("BRAID_CLIENT_KEY").map(PathBuf::from),
+        file_cache_size: text("BRAID_FILE_CACHE_SIZE").map(toml::Value::String),
     }
 }
 
@@ -182,7 +203,19 @@ impl Layer {
             token_file: self.token_file.or(below.token_file),
             client_cert: self.client_cert.or(below.client_cert),
             client_key: self.client_key.or(below.client_key),
+            file_cache_size: self.file_cache_size.or(below.file_cache_size),
         }
+    }
+
+    fn parse_file_cache_size(&self) -> Result<u64, Failure> {
+        let bytes = match &self.file_cache_size {
+            None => Some(DEFAULT_FILE_CACHE_BYTES),
+            Some(toml::Value::String(text)) => parse_size(text),
+            Some(toml::Value::Integer(number)) => u64::try_from(*number).ok(),
+            Some(_) => None,
+        };
+        let message = "BRAID_FILE_CACHE_SIZE and 'file_cache_size' take a size such as 500MiB or 10GiB, or 0";
+        bytes.ok_or_else(|| Failure::Setting(message.into()))
     }
 
     /// A token goes before a key, so that a job does not use the key of its launcher; a key goes before a certificate.

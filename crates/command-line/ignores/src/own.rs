@@ -12,6 +12,8 @@ pub const HELD_FILE: &str = ".braid-held-back";
 pub const DATA_FOLDER_FILE: &str = "FORMAT";
 /// The first line of that file.
 pub const DATA_FOLDER_TITLE: &str = "braid data folder\n";
+/// Name of the folder with the file cache of working copies, in Braid's cache folder.
+pub const CACHED_FILES_FOLDER: &str = "cached-files";
 
 /// A kind of file or folder that no transfer reads, writes or deletes. It is displayed as a noun.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,6 +28,8 @@ pub enum Own {
     HeldList,
     /// The index of a working copy, in the user's cache.
     Index,
+    /// A folder of files that a working copy has given up, in the user's cache.
+    CachedFiles,
     /// The token of a login, among the user's settings.
     Session,
     /// The folder with a server's database and master key.
@@ -46,10 +50,11 @@ impl Own {
         }
     }
 
-    /// Returns the kind of a file in `folder`, which is in a folder named `braid`.
+    /// Returns the kind of an entry in `folder`, which is in a folder named `braid`.
     pub fn of_state(folder: &str, name: &str) -> Option<Self> {
         match folder {
             "working-copies" if is_hex(name, 64) => Some(Self::Index),
+            CACHED_FILES_FOLDER if is_hex(name, 64) => Some(Self::CachedFiles),
             "sessions" if is_hex(name, 32) => Some(Self::Session),
             _ => None,
         }
@@ -73,6 +78,7 @@ impl fmt::Display for Own {
             Self::Unfinished => "an unfinished download",
             Self::HeldList => "the list of files that are held back",
             Self::Index => "the index of a working copy",
+            Self::CachedFiles => "a part of the cache of working copies",
             Self::Session => "the session of a login",
             Self::DataFolder => "the data folder of a Braid server",
             Self::WorkingCopy => "another working copy",

@@ -67,7 +67,7 @@ async fn a_failed_pull_goes_on_to_any_commit() {
     let (user, s3) = User::on_s3("lake", &[("a", "1")]).await;
     let folder = user.cloned("folder").await;
     let at = folder.to_str().unwrap();
-    user.publish(&[("a", "2"), ("brief", "2"), ("lost", "2")]).await;
+    user.publish(&[("a", "2"), ("brief", "2"), ("lost", "only here")]).await;
     let address = listing(&user.client, "main").await.remove("lost").unwrap().address;
     let buckets = S3Buckets::new(&s3.config(), Arc::new(SystemClock), Arc::new(SystemRandom));
     buckets.bucket("lake").delete(address.strip_prefix("s3://lake/").unwrap()).await.unwrap();

@@ -24,7 +24,9 @@ use crate::working_copy::{Access, Goal, Prefer, Source, WorkingCopy, relative};
   braid checkout main --force                   on main: undo all changes to files that it has
 
 Your own changes stay, and can be committed to the other branch. Where they would be lost, they are listed and nothing is done.
-A folder on a tag or a commit takes no commits; `braid checkout BRANCH` brings it back. `braid reset` puts back single files.")]
+A folder on a tag or a commit takes no commits; `braid checkout BRANCH` brings it back. `braid reset` puts back single files.
+
+Data that the folder or `braid cache` has is not downloaded.")]
 pub struct Checkout {
     /// Branch, tag or commit of the same repository
     #[arg(value_name = "REF")]

@@ -8,6 +8,7 @@ pub(crate) mod audit;
 pub(crate) mod backup;
 pub(crate) mod blame;
 pub(crate) mod branch;
+pub(crate) mod cache;
 pub(crate) mod can_i;
 pub(crate) mod cat;
 pub(crate) mod check;

@@ -133,3 +133,22 @@ fn files_that_were_named_are_read() {
         Failure::Local { .. }
     ));
 }
+
+#[test]
+fn the_size_of_the_file_cache_is_a_size_or_a_number() {
+    for (file, variable, expected) in [
+        ("", "", Some(10 << 30)),
+        ("file_cache_size = 0", "", Some(0)),
+        ("file_cache_size = '2KiB'", "", Some(2_048)),
+        ("file_cache_size = '2KiB'", "1k", Some(1_000)),
+        ("file_cache_size = -1", "", None),
+        ("file_cache_size = false", "", None),
+        ("", "much", None),
+    ] {
+        let home = home(file);
+        let variables =
+            [("XDG_CONFIG_HOME", home.path().to_str().unwrap()), ("BRAID_FILE_CACHE_SIZE", variable)];
+        let settings = CommandSettings::read(&GlobalOptions::default(), &environment(&variables));
+        assert_eq!(settings.ok().map(|settings| settings.file_cache_bytes), expected, "{file} {variable}");
+    }
+}

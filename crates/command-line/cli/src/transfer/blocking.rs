@@ -9,7 +9,7 @@ use tokio::task::spawn_blocking;
 static THREADS: Semaphore = Semaphore::const_new(16);
 
 /// Runs a step as soon as one of the threads is free.
-pub(super) async fn on_disk<T: Send + 'static>(step: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+pub(crate) async fn on_disk<T: Send + 'static>(step: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     let thread = THREADS.acquire().await.expect("it is never closed");
     let running = spawn_blocking(move || {
         let _thread = thread;

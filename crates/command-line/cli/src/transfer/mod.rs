@@ -26,6 +26,7 @@ mod unobeyed;
 mod upload_log;
 mod walk;
 
+pub(crate) use blocking::on_disk;
 pub(crate) use braid_ignores::{IGNORE_FILE, LINK_FILE};
 pub(crate) use error::TransferError;
 pub(crate) use fetch::{Fetching, fetch_all, fetch_one, fetch_partial, is_unchanged};

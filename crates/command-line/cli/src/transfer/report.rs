@@ -20,6 +20,8 @@ pub(crate) enum Outcome {
     Done { path: String, size: u64 },
     /// The server copied it from an object with the same data.
     Copied { path: String, size: u64 },
+    /// It was written with data that this machine already had.
+    Reused { path: String, size: u64 },
     /// It was skipped at the user's request.
     Skipped { path: String, reason: String },
     /// It was skipped because it already exists. Text output shows only the number of these.
@@ -74,6 +76,7 @@ impl fmt::Display for Outcome {
             Self::Done { path, .. } if path.ends_with('/') => write!(f, "{} (folder)", Plain(path)),
             Self::Done { path, size } => write!(f, "{} ({})", Plain(path), Size(*size)),
             Self::Copied { path, size } => write!(f, "copied: {} ({})", Plain(path), Size(*size)),
+            Self::Reused { path, size } => write!(f, "{} ({}, reused)", Plain(path), Size(*size)),
             Self::Present { path, reason } => write!(f, "skipped: {}: {reason}", Plain(path)),
             Self::Skipped { path, reason } => write!(f, "skipped: {}: {}", Plain(path), Plain(reason)),
             Self::Failed { path, reason } => write!(f, "failed: {}: {}", Plain(path), Plain(reason)),
@@ -100,6 +103,7 @@ pub(crate) struct Tally {
     copied: u64,
     #[serde(skip_serializing_if = "is_zero")]
     copied_bytes: u64,
+    reused: u64,
     skipped: u64,
     failed: u64,
     #[serde(skip_serializing_if = "is_zero")]
@@ -127,6 +131,7 @@ impl Tally {
             folders: 0,
             copied: 0,
             copied_bytes: 0,
+            reused: 0,
             skipped: 0,
             failed: 0,
             deleted: 0,
@@ -151,7 +156,7 @@ impl Tally {
 
     /// Returns whether there was no file at all.
     pub(crate) fn is_empty(&self) -> bool {
-        self.files + self.folders + self.copied + self.skipped + self.failed + self.deleted == 0
+        self.files + self.folders + self.copied + self.reused + self.skipped + self.failed + self.deleted == 0
     }
 
     /// Returns the number of files that failed.
@@ -175,8 +180,8 @@ impl Tally {
         let json = console.format == OutputFormat::Json;
         let outcome = if self.dry_run { outcome.planned(self.action()) } else { outcome };
         match &outcome {
-            Outcome::Done { .. } | Outcome::Copied { .. } if console.draws => {}
-            Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Deleted { .. } => {
+            Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Reused { .. } if console.draws => {}
+            Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Reused { .. } | Outcome::Deleted { .. } => {
                 console.report(&outcome).await?
             }
             Outcome::Planned { .. } => console.show(&outcome).await?,
@@ -199,6 +204,7 @@ impl Tally {
                 self.copied += 1;
                 self.copied_bytes += size;
             }
+            Outcome::Reused { .. } => self.reused += 1,
             Outcome::Skipped { .. } | Outcome::Present { .. } => self.skipped += 1,
             Outcome::Failed { .. } => self.failed += 1,
             Outcome::Deleted { .. } => self.deleted += 1,
@@ -248,6 +254,9 @@ impl fmt::Display for Summary<'_> {
         if tally.copied > 0 {
             let copied = if tally.dry_run { "would copy" } else { "copied" };
             write!(f, ", {copied} {} ({}) on the server", tally.copied, Size(tally.copied_bytes))?;
+        }
+        if tally.reused > 0 {
+            write!(f, ", reused {}", tally.reused)?;
         }
         if tally.deleted > 0 {
             write!(f, ", {deleted} {}", tally.deleted)?;

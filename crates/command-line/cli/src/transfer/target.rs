@@ -20,6 +20,7 @@ use braid_types::{Random, Time};
 use cap_fs_ext::DirExt;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
+use rustix::fs::{CWD, renameat};
 
 use crate::console::Console;
 use crate::failure::Failure;
@@ -123,14 +124,23 @@ impl Target {
 
     /// Deletes the file at `path`, and the folders that become empty.
     pub(crate) fn delete(&self, path: &str) -> io::Result<()> {
+        self.remove(path, None)
+    }
+
+    /// Like [`Self::delete`], but moves the file to the absolute path `to` if the file system allows.
+    pub(crate) fn remove(&self, path: &str, to: Option<&Path>) -> io::Result<()> {
         let (folders, file) = path.rsplit_once('/').unwrap_or(("", path));
         let mut parts = folders.split('/').filter(|part| !part.is_empty());
         let rules = self.0.find_rules(parts.clone(), file.as_ref());
         let folder =
             parts.try_fold(self.0.folder.try_clone()?, |folder, part| folder.open_dir_nofollow(part));
+        let remove = |folder: &Dir| match to.map(|to| renameat(folder, file, CWD, to)) {
+            Some(Ok(())) => Ok(()),
+            _ => folder.remove_file(file),
+        };
         let deleted = folder.and_then(|folder| match rules {
-            Some(rules) => change_rules(&rules, None, || folder.remove_file(file)),
-            None => folder.remove_file(file),
+            Some(rules) => change_rules(&rules, None, || remove(&folder)),
+            None => remove(&folder),
         });
         match deleted {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -158,6 +168,24 @@ impl Target {
             Ok::<_, TransferError>(partial)
         })
         .await?
+    }
+
+    /// Like [`Self::begin`], without data. Blocks the thread.
+    pub(crate) fn begin_now(&self, name: LocalName, temporary: String) -> Result<Partial, TransferError> {
+        begin(&self.0, name, temporary, create)
+    }
+
+    /// Takes the open `file` at `path` as the new data of the file `name`. Fails if it is on another file system. Blocks the thread.
+    pub(crate) fn begin_by_moving(
+        &self,
+        name: LocalName,
+        temporary: String,
+        (path, file): (&Path, File),
+    ) -> Result<Partial, TransferError> {
+        begin(&self.0, name, temporary, |folder, temporary| {
+            renameat(CWD, path, folder, temporary)?;
+            Ok(file)
+        })
     }
 
     /// Opens the unfinished download of the file `name`, or returns `None` if it cannot have one. The first one in each folder

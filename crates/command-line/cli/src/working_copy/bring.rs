@@ -206,6 +206,7 @@ impl WorkingCopy {
         let (failed, mut refused) = (tally.failed(), BTreeSet::new());
         if !preview.plan.is_empty() {
             self.begin(goal, &preview.plan)?;
+            let reuse = self.prepare_reuse(goal.commit, preview).await?;
             let executor =
                 PlanExecutor::new(self, goal.commit, &preview.scan.files, parallel)?.leaving_out_erased();
             let record = |done| match done {
@@ -223,10 +224,11 @@ impl WorkingCopy {
                     refused.insert(path);
                 }
             };
-            let ended = Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await;
+            let ended = Box::pin(executor.carry_out(&preview.plan, reuse, record, tally, console)).await;
             executor.report_held(&self.index.rows, console);
             ended?;
         }
+        self.tidy_cache(!preview.plan.is_empty()).await;
         if tally.failed() > failed {
             return Ok(());
         }

@@ -1,7 +1,7 @@
 //! Applying a plan to a folder.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fs, io};
@@ -14,7 +14,7 @@ use walkdir::WalkDir;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{
-    LocalName, Meter, Outcome, Parallel, Tally, Target, TransferError, fetch_partial, is_disposable,
+    LocalName, Meter, Outcome, Parallel, Partial, Tally, Target, TransferError, fetch_partial, is_disposable,
     next_after_flush,
 };
 use crate::working_copy::WorkingCopy;
@@ -22,8 +22,14 @@ use crate::working_copy::index::Rows;
 use crate::working_copy::link::Source;
 use crate::working_copy::plan::Plan;
 use crate::working_copy::remote::{is_few, named};
+use crate::working_copy::reuse::Reuse;
+use crate::working_copy::sealed::Seal;
 use crate::working_copy::stamp::Stamp;
+use crate::working_copy::stock::{LocalOrigin, LocalSource};
 use crate::working_copy::version::Version;
+
+/// Number of files that are read for the cache while an earlier one is deleted.
+const READ_AHEAD: usize = 16;
 
 /// A step that was taken. It is reported before an interrupt can come.
 pub(crate) enum Done {
@@ -32,6 +38,13 @@ pub(crate) enum Done {
     Fetched(String, Stamp),
     /// The disk does not take the file's name, or its data is erased.
     Refused(String),
+}
+
+/// A file that was written.
+struct WrittenFile {
+    stamp: Stamp,
+    /// Whether its data came from a local file.
+    is_reused: bool,
 }
 
 /// A path of the folder with its download, or with the reason why it has none.
@@ -85,7 +98,7 @@ impl<'a> PlanExecutor<'a> {
         Self { leaves_out_erased: true, ..self }
     }
 
-    /// Deletes files, then downloads the others, and passes each step to `record`. A failure at one path is
+    /// Deletes files, then writes the others, and passes each step to `record`. A failure at one path is
     /// counted and printed, and does not stop the rest.
     ///
     /// # Errors
@@ -93,13 +106,18 @@ impl<'a> PlanExecutor<'a> {
     pub(crate) async fn carry_out(
         &self,
         plan: &Plan,
+        mut reuse: Reuse,
         mut record: impl FnMut(Done),
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {
         let meter = Meter::start(console, Some(plan.fetch.values().map(|version| version.size).sum()));
-        for path in &plan.delete {
-            match self.delete(path) {
+        let intake = &reuse.intake.clone();
+        let leaving =
+            stream::iter(&plan.delete).map(|path| async move { (path, intake.prepare(path).await) });
+        let mut leaving = leaving.buffered(READ_AHEAD);
+        while let Some((path, cached)) = leaving.next().await {
+            match reuse.give_up(path, cached.as_deref(), |to| self.delete(path, to)) {
                 Ok(()) => record(Done::Deleted(path.clone())),
                 Err(error) => tally.take(Outcome::of(path, Err(error))?, console).await?,
             }
@@ -108,14 +126,14 @@ impl<'a> PlanExecutor<'a> {
         let fetched = self.downloads(plan).map(|wanted| async {
             let (path, download) = wanted?;
             let fetched = match download {
-                Ok(download) => Box::pin(self.fetch(&path, download, &meter)).await,
+                Ok(download) => Box::pin(self.fetch(&path, download, &reuse, &meter)).await,
                 Err(error) => Err(error.into()),
             };
             Ok::<_, Failure>((path, fetched))
         });
         let mut fetched = fetched.buffer_unordered(self.limit.most_files());
         while let Some((path, fetched)) = next_after_flush(&mut fetched, console).await?.transpose()? {
-            if let Ok(stamp) = &fetched {
+            if let Ok(WrittenFile { stamp, .. }) = &fetched {
                 record(Done::Fetched(path.clone(), *stamp));
             }
             let outcome = match fetched {
@@ -128,7 +146,8 @@ impl<'a> PlanExecutor<'a> {
                 {
                     self.leave_out(path, &error, &mut record)?
                 }
-                fetched => Outcome::of(path, fetched.map(|stamp| stamp.size))?,
+                Ok(WrittenFile { stamp, is_reused: true }) => Outcome::Reused { path, size: stamp.size },
+                fetched => Outcome::of(path, fetched.map(|written| written.stamp.size))?,
             };
             tally.take_buffered(outcome, console).await?;
         }
@@ -141,9 +160,10 @@ impl<'a> PlanExecutor<'a> {
         self.target.report_held(|path| rows.contains_key(path), console);
     }
 
-    fn delete(&self, path: &str) -> Result<(), TransferError> {
+    /// Deletes a file, or moves it `to` a place outside of the folder's data.
+    fn delete(&self, path: &str, to: Option<&Path>) -> Result<(), TransferError> {
         self.check_unchanged(path)?;
-        Ok(self.target.delete(path)?)
+        Ok(self.target.remove(path, to)?)
     }
 
     fn leave_out(
@@ -153,7 +173,7 @@ impl<'a> PlanExecutor<'a> {
         mut record: impl FnMut(Done),
     ) -> Result<Outcome, Failure> {
         if self.known.contains_key(&path)
-            && let Err(error) = self.delete(&path)
+            && let Err(error) = self.delete(&path, None)
         {
             return Outcome::of(path, Err(error));
         }
@@ -207,18 +227,54 @@ impl<'a> PlanExecutor<'a> {
         path.strip_prefix(self.source.prefix.as_str()).unwrap_or(path)
     }
 
-    /// Downloads a file and sets its modification time to that of its object.
-    async fn fetch(&self, path: &str, download: Download, meter: &Meter) -> Result<Stamp, TransferError> {
-        let version = Version::of(&download.object.entry);
+    /// Writes a file, with local data or else a download, and sets its modification time to that of its object.
+    async fn fetch(
+        &self,
+        path: &str,
+        download: Download,
+        reuse: &Reuse,
+        meter: &Meter,
+    ) -> Result<WrittenFile, TransferError> {
+        let (version, address) = (Version::of(&download.object.entry), download.object.entry.address.clone());
         let name = LocalName::new(path).map_err(TransferError::file)?;
-        let _permit = self.limit.admit(download.object.entry.size).await;
-        let from = (&self.client, &self.source.repository, &self.commit);
-        let partial =
-            fetch_partial(from, download, (&self.target, name), &*self.random, self.now, meter).await?;
+        // The claim comes first: one that waited with a permit could keep the file that it waits for from getting one.
+        let mut claim = reuse.claim(&download).await;
+        let _permit = self.limit.admit(version.size).await;
+        let mut reused = None;
+        for source in std::mem::take(&mut claim.sources) {
+            if reused.is_none() {
+                reused = Box::pin(reuse.take(source, &download.object, (&self.target, &name))).await;
+            }
+        }
+        let (is_reused, from) = (reused.is_some(), (&self.client, &self.source.repository, &self.commit));
+        let partial = match reused {
+            Some(partial) => {
+                meter.advance(version.size);
+                partial
+            }
+            None => {
+                fetch_partial(from, download, (&self.target, name), &*self.random, self.now, meter).await?
+            }
+        };
         partial.file().set_modified(time(version.modified)).map_err(TransferError::file)?;
+        let cached = reuse.intake.prepare(path).await;
+        let stamp = self.replace(path, partial, cached.as_deref())?;
+        claim.offer(|| LocalSource {
+            path: self.folder.join(path),
+            seal: Seal::Stamp(stamp),
+            origin: LocalOrigin::Address(address),
+            is_spare: false,
+        });
+        Ok(WrittenFile { stamp, is_reused })
+    }
+
+    /// Gives a new file its name. The old one gets the name `cached`, by a link, so that its path is never empty.
+    fn replace(&self, path: &str, partial: Partial, cached: Option<&Path>) -> Result<Stamp, TransferError> {
+        let file = self.folder.join(path);
         self.check_unchanged(path)?;
-        partial.keep_now()?;
-        Ok(Stamp::of(&fs::symlink_metadata(self.folder.join(path))?))
+        let linked = cached.filter(|cached| fs::hard_link(&file, cached).is_ok());
+        partial.keep_now().inspect_err(|_| drop(linked.map(fs::remove_file)))?;
+        Ok(Stamp::of(&fs::symlink_metadata(&file)?))
     }
 
     /// Refuses to replace or delete a file that changed since the plan was made, even if the plan is forced.

@@ -13,6 +13,7 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{Meter, refuse_own};
+use crate::working_copy::cache::FileCache;
 use crate::working_copy::compare::{Comparer, Objects};
 use crate::working_copy::disk::{Disk, ignores_case};
 use crate::working_copy::durable::Unsynced;
@@ -53,6 +54,7 @@ pub(crate) struct WorkingCopy {
     pub(super) client: Client,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) random: Arc<dyn Random>,
+    pub(super) file_cache: Option<FileCache>,
     pub(super) ignores_case: bool,
     /// Stamps of files that were just given the data of their rows. Those that have settled when the index is
     /// saved go into it.
@@ -115,6 +117,7 @@ impl WorkingCopy {
             client: session.client.clone(),
             clock: session.clock.clone(),
             random: session.random.clone(),
+            file_cache: session.file_cache.clone(),
             ignores_case: ignores_case(&folder),
             written: Vec::new(),
             unsynced: Unsynced::default(),

@@ -8,10 +8,13 @@
 //!
 //! An update moves the rows on file by file. Wherever it stops, they tell local changes from downloads, so the
 //! next update may go to any commit, and needs no other.
+//!
+//! An update downloads only what neither the folder nor the *file cache* has. That cache keeps the files that earlier updates gave up.
 
 mod attributes;
 mod batches;
 mod bring;
+mod cache;
 mod carry_out;
 mod changes;
 mod committed;
@@ -36,14 +39,19 @@ mod put_back;
 mod recover;
 mod remote;
 mod replace;
+mod reuse;
 mod scan;
+mod sealed;
 mod selected_listing;
 mod selection;
 mod stamp;
+mod stock;
+mod survey;
 mod uploaded;
 mod version;
 
 pub(crate) use bring::{Goal, Preview};
+pub(crate) use cache::FileCache;
 pub(crate) use changes::{Change, Changes};
 pub(crate) use copies::Copies;
 pub(crate) use copy::{Access, CLONE, WorkingCopy};

@@ -76,6 +76,10 @@ impl WorkingCopy {
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {
+        if preview.plan.is_empty() {
+            return Ok(());
+        }
+        let reuse = self.prepare_reuse(commit, preview).await?;
         let executor = PlanExecutor::new(self, commit, &preview.scan.files, parallel)?;
         let record = |done| {
             let Done::Fetched(path, stamp) = done else { return };
@@ -90,9 +94,10 @@ impl WorkingCopy {
                 self.is_unsaved = true;
             }
         };
-        let ended = Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await;
+        let ended = Box::pin(executor.carry_out(&preview.plan, reuse, record, tally, console)).await;
         executor.report_held(&self.index.rows, console);
         ended?;
+        self.tidy_cache(true).await;
         self.settle().await;
         self.sync_files()
     }

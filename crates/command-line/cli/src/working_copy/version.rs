@@ -1,7 +1,7 @@
 //! The version of a path in a commit.
 
-use braid_types::Entry;
 use braid_types::erasure::Tombstone;
+use braid_types::{Entry, IdentityHasher};
 
 use crate::transfer::{MODIFIED_KEY, is_symlink};
 
@@ -20,6 +20,17 @@ pub(crate) struct Version {
     pub(crate) is_symlink: bool,
 }
 
+/// A hash of an object's size and checksum. Equal keys do not prove equal data, because a checksum may be any text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct ContentKey(pub(crate) u128);
+
+impl ContentKey {
+    pub(crate) fn new(size: u64, checksum: &str) -> Self {
+        let hash = IdentityHasher::new().int64(size.cast_signed()).string(checksum).finish();
+        Self(u128::from_be_bytes(*hash.first_chunk().expect("a hash has 32 bytes")))
+    }
+}
+
 impl Version {
     /// Returns the version of an object's entry.
     pub(crate) fn of(entry: &Entry) -> Self {
@@ -36,6 +47,10 @@ impl Version {
     /// Returns whether the checksum has the form of an MD5, unlike that of a multipart upload.
     pub(crate) fn has_md5(&self) -> bool {
         self.checksum.len() == 32 && self.checksum.bytes().all(|byte| byte.is_ascii_hexdigit())
+    }
+
+    pub(crate) fn compute_key(&self) -> ContentKey {
+        ContentKey::new(self.size, &self.checksum)
     }
 
     /// Returns whether both have the same data.

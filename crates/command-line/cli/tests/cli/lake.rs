@@ -64,6 +64,8 @@ struct Kept {
     uploads_taken: Option<usize>,
     /// Whether entity tags are MD5s, as S3's are; otherwise they name the place of the data.
     has_md5: bool,
+    /// The entity tag of all data, if they are to be alike.
+    only_tag: Option<&'static str>,
 }
 
 /// The server. Clones share the same state.
@@ -142,6 +144,12 @@ impl Lake {
     /// Entity tags are MD5s from now on.
     pub(crate) fn with_md5(self) -> Self {
         self.kept.lock().unwrap().has_md5 = true;
+        self
+    }
+
+    /// All data has this entity tag from now on.
+    pub(crate) fn with_one_tag(self, tag: &'static str) -> Self {
+        self.kept.lock().unwrap().only_tag = Some(tag);
         self
     }
 
@@ -232,7 +240,7 @@ impl Kept {
     fn tag(&self, key: &str) -> String {
         match self.has_md5 {
             true => hex::encode(Md5::digest(&self.data[key])),
-            false => format!("tag-{key}"),
+            false => self.only_tag.map_or_else(|| format!("tag-{key}"), str::to_owned),
         }
     }
 

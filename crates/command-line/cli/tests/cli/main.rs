@@ -25,6 +25,7 @@ mod refs_dump;
 mod refusing;
 mod replacing;
 mod resuming;
+mod reusing;
 mod running;
 mod sending;
 mod settings;

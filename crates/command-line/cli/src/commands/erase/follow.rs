@@ -70,6 +70,13 @@ impl Follow {
     }
 
     async fn report_finished(self, erasure: &Erasure, session: &mut Session<'_>) -> Result<Exit, Failure> {
+        if let Some(cache) = &session.file_cache
+            && let Err(error) = Box::pin(cache.remove_erased(&session.client, &erasure.repository)).await
+        {
+            session
+                .console
+                .warn(&format!("the local cache may still have the data: {error}; run `braid cache clear`"));
+        }
         let saved = match &self.receipt {
             Some(file) => receipt_file::save(&session.client, erasure, file).await,
             None => Ok(()),
