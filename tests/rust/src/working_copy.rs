@@ -1,6 +1,7 @@
 //! Working copies: the commands for folders that track a branch, against an in-process server.
 
 mod addressing;
+mod caching;
 mod committing;
 mod copying;
 mod diffing;

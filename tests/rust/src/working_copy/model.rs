@@ -2,11 +2,12 @@
 //!
 //! All files have one size and all objects one time, so only their data tells them apart. A command is
 //! interrupted at a random wake-up of its task. For a kill, its index is then put back as it was at that moment,
-//! and a temporary file is left.
+//! and a temporary file is left. The file cache gets small bounds and damage, and objects get the texts that it has.
 
 mod expected;
 mod partial;
 mod rows;
+mod switching;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -100,7 +101,7 @@ impl World {
     }
 
     async fn step(&mut self) {
-        match self.below(20) {
+        match self.below(22) {
             0..6 => self.edit(),
             6..10 => self.commit_elsewhere().await,
             10..14 => {
@@ -114,7 +115,11 @@ impl World {
                 self.log.push("collect".to_owned());
                 self.user.run(&["gc", "run", "lake", "--quarantine", "0", "--yes"]).await.done();
             }
-            _ => self.lose_index().await,
+            19 => self.lose_index().await,
+            20 => self.damage_cache(),
+            _ => {
+                self.bound_cache();
+            }
         }
         if self.below(3) == 0 {
             self.check_status().await;
@@ -160,7 +165,9 @@ impl World {
     async fn commit_elsewhere(&mut self) {
         let (client, main) = (self.user.client.clone(), branch("main"));
         for _ in 0..=self.below(4) {
-            let (at, text, deletes) = (self.any_path(), self.new_text(), self.below(4) == 0);
+            let cached = self.pick_cached_text().filter(|_| self.below(2) == 0);
+            let (at, text, deletes) =
+                (self.any_path(), cached.unwrap_or(self.new_text()), self.below(4) == 0);
             self.log.push(format!("elsewhere: {at} {}", if deletes { "deleted" } else { &text }));
             for gone in self.head.clone().into_keys().filter(|file| *file == at || clashes(file, &at)) {
                 client.delete_object(&lake(), &main, &path(&gone)).await.unwrap();
