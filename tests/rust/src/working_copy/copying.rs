@@ -28,7 +28,7 @@ impl User {
 
 /// Returns a working copy in which `original` was copied to `copy.csv`.
 async fn clone_with_duplicate() -> (User, PathBuf) {
-    let user = User::with(&[("original", &large("a"))]).await;
+    let user = User::with(&[("original", &large("a")), ("readme", "1")]).await;
     let folder = user.cloned("folder").await;
     fs::copy(folder.join("original"), folder.join("copy.csv")).unwrap();
     (user, folder)
@@ -107,7 +107,7 @@ async fn the_store_copies_a_large_duplicate_and_no_merge_sees_a_move() {
     write(&user.client, "side", "new", "1").await;
     commit(&user.client, "side").await.unwrap();
     merge(&user.client, "side", "main").await.unwrap();
-    assert_eq!(user.paths("main").await, ["copy.csv", "new", "other"]);
+    assert_eq!(user.paths("main").await, ["copy.csv", "new", "other", "readme"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -150,6 +150,6 @@ mod long {
         for line in ["commit -m x --dry-run", "commit -m x"] {
             user.typed(&folder, line).await.refused("'copy.csv' would bring it back");
         }
-        assert_eq!(user.paths("main").await, ["original"]);
+        assert_eq!(user.paths("main").await, ["original", "readme"]);
     }
 }
