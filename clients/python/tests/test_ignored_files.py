@@ -81,10 +81,8 @@ def test_random_folders_lose_the_same_files_as_with_the_command_line(lake, repos
     assert 0.4 * files < len(expected) < 0.9 * files
     main.upload(folder, "upload")
     assert paths(main, "upload/") == expected
-    sent = []
-    fs.put_file = lambda local, *_, **__: sent.append(local)
     fs.put(folder, f"{root}/put", recursive=True)
-    assert sorted(os.path.relpath(file, folder) for file in sent if os.path.isfile(file)) == expected
+    assert [path for path in paths(main, "put/") if not path.endswith("/")] == expected
 
 
 def test_what_is_ignored_is_neither_uploaded_nor_examined(main, upload, tmp_path):

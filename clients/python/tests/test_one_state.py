@@ -1,7 +1,7 @@
 """An operation that reads a branch in several steps gives one state of it, or fails."""
 
 import json
-from itertools import islice
+from itertools import count, islice
 
 import fsspec
 import pytest
@@ -192,8 +192,12 @@ def test_a_file_that_is_deleted_meanwhile_is_not_omitted(main, fs, root, after_c
 
 def test_a_copy_notices_a_change_just_before_its_last_file(main, fs, root, after_call):
     stage(main, ["a", "b"], b"old")
-    is_of_b = lambda request: type(request).__name__ == "StatObjectRequest" and request.path == "b"  # noqa: E731
-    after_call(is_of_b, lambda: stage(main, ["a", "b"], b"newer"))
+    lookups = count(1)
+
+    def is_last_before_copy(request):
+        return type(request).__name__ == "StatObjectsRequest" and next(lookups) == 2
+
+    after_call(is_last_before_copy, lambda: stage(main, ["a", "b"], b"newer"))
     with pytest.raises(braid.ConflictError, match="has changed"):
         fs.copy([f"{root}/a", f"{root}/b"], f"{root}/to/")
 
@@ -225,6 +229,12 @@ def test_several_listings_of_uncommitted_changes_must_agree(main, fs, root, afte
     after_listing["1/"] = lambda: stage(main, ["1/new", "2/new"])
     with pytest.raises(braid.ConflictError, match="'braid://.*/1/new' has changed"):
         fs.cat([f"{root}/1/*", f"{root}/2/*"])
+
+
+def test_what_was_read_ahead_does_not_confirm_itself(main, fs, root, after_call):
+    stage(main, [f"d/{number}/old" for number in range(3)])
+    after_call(lambda request: getattr(request, "page_size", 0) > 1, lambda: stage(main, ["d/2/new"]))
+    assert fs.glob(f"{root}/d/*/new") == [f"{root}/d/2/new"]
 
 
 def test_a_walk_stays_in_its_commit(main, fs, root):

@@ -7,7 +7,7 @@ import threading
 from types import SimpleNamespace
 
 import pytest
-from lakes import data
+from lakes import data, stage
 
 import braid
 from braid._http import Http
@@ -65,11 +65,43 @@ def test_many_small_files_or_few_large_ones_are_in_flight(
     assert files_in(tmp_path / "down") == files_in(up)
 
 
+@pytest.mark.parametrize(
+    ("files", "size", "options", "least", "most"),
+    [(150, 5000, {}, 64, 128), (20, 2 * MIB, {}, 16, 16), (20, 5000, {"batch_size": 3}, 3, 3)],
+)
+def test_fsspec_puts_and_gets_as_many_at_once(fs, root, tmp_path, monkeypatch, files, size, options, least, most):
+    up, store = filled(tmp_path / "up", files, size), Store(monkeypatch, least)
+    fs.put(up, f"{root}/d", recursive=True, **options)
+    fs.get(f"{root}/d", tmp_path / "down", recursive=True, **options)
+    assert all(least <= peak <= most for peak in store.most.values()), store.most
+    assert files_in(tmp_path / "down") == files_in(up)
+
+
+@pytest.mark.parametrize(("options", "in_flight"), [({}, 64), ({"batch_size": 3}, 3)])
+def test_fsspec_pipes_and_cats_many_at_once(fs, root, monkeypatch, options, in_flight):
+    files, store = {f"{root}/{number}": data(5000, number) for number in range(64)}, Store(monkeypatch, in_flight)
+    fs.pipe(files, **options)
+    assert fs.cat(list(files), **options) == files
+    assert store.most == {"PUT": in_flight, "GET": in_flight}
+
+
+def test_a_copy_to_another_repository_has_many_files_in_flight(client, repository, main, fs, root, monkeypatch):
+    other = client.create_repository(f"{repository.name}-other")
+    stage(main, [f"d/{number}" for number in range(30)], data(5000), metadata={"a": "b"})
+    store = Store(monkeypatch, 30)
+    fs.cp(f"{root}/d", f"{other.name}/main/d", recursive=True)
+    assert store.most == {"PUT": 30, "GET": 30}
+    assert {(found.checksum, found.metadata["a"]) for found in other.branch("main").objects()} == {
+        (main.stat("d/0").checksum, "b")
+    }
+
+
 def test_small_files_go_beside_a_large_one(main, tmp_path, monkeypatch):
     up, store = filled(tmp_path / "up", 3, 5000), Store(monkeypatch, 4)
     (up / "large").write_bytes(data(6000))
     monkeypatch.setattr("braid._upload.IN_PARTS_ABOVE", 5000)
     assert main.upload(up).files == 4
+    store.awaited = 0
     assert (store.most["PUT"], main.read("large")) == (4, data(6000))
 
 
@@ -86,7 +118,7 @@ def test_a_failed_batch_ends_the_upload(main, tmp_path, monkeypatch):
         raise braid.PermissionDeniedError("refused")
 
     monkeypatch.setattr("braid._batches._FILES", 2)
-    monkeypatch.setattr("braid._batches.stage", refuse)
+    monkeypatch.setattr("braid._folders.stage", refuse)
     told = []
     with pytest.raises(braid.PermissionDeniedError):
         main.upload(filled(tmp_path / "up", 200, 5000), parallel=2, progress=told.append)

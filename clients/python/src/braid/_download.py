@@ -9,12 +9,13 @@ import base64
 import time
 from collections import deque
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from itertools import islice
 
 from braid import _states
 from braid._check import Check
-from braid._connection import INLINE, INLINE_PREFIX, Place
+from braid._connection import INLINE, INLINE_PREFIX, Connection, Place
 from braid._erased import refuse_erased
 from braid._http import OF_WORKER, BrokenError, Response
 from braid._integrity import Origin, Verdict, judge
@@ -55,6 +56,9 @@ class Download:
         """Returns the version that is at the path now, or the one that a bulk lookup has found."""
         found = answer() if answer else request_url(place, path, INLINE + place.connection.cache_headers())
         return Download(place, found.object, found.url, found.expires_at.seconds)
+
+    def use_connection(self, connection: Connection) -> None:
+        self._place = replace(self._place, connection=connection)
 
     def read(self, start: int = 0, end: int | None = None) -> bytes:
         """Returns the bytes from `start` to before `end`; fewer only at the end of the object."""

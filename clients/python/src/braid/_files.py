@@ -5,7 +5,7 @@ import sys
 import tempfile
 import traceback
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import IO, Any
 
@@ -207,7 +207,7 @@ def content_type_of(path: str) -> str:
 def store(place: Place, target: Target, body: Body, transaction: Transaction | None) -> None:
     """Uploads a body, and stages it: with the transaction, or else now."""
     check_marker(target.path, body.size)
-    with creating(place, target):
+    with creating(place, [target]):
         if body.size <= (_upload.SINGLE_BYTES if transaction else _upload.IN_PARTS_ABOVE):
             link = _upload.put(place, target, body)
             if transaction:
@@ -224,13 +224,15 @@ def store(place: Place, target: Target, body: Body, transaction: Transaction | N
 
 
 @contextmanager
-def creating(place: Place, target: Target) -> Iterator[None]:
-    """Raises `AlreadyExistsError` if the block fails because the target's path had to be free."""
+def creating(place: Place, targets: Sequence[Target]) -> Iterator[None]:
+    """Raises `AlreadyExistsError` if the block fails because the path of a target had to be free."""
     try:
         yield
     except PreconditionFailedError as error:
-        if target.if_generation == 0 and error.code == "precondition_failed" and not error.reason:
-            raise exists(place, target.path) from None
+        if error.code == "precondition_failed" and not error.reason:
+            for target in targets:
+                if target.if_generation == 0 and (len(targets) == 1 or target.path == error.subject):
+                    raise exists(place, target.path) from None
         raise
 
 

@@ -1,23 +1,24 @@
 """Files and folders, up and down."""
 
-import itertools
 import os
 import stat
 import threading
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
-from braid import _batches, _files, _listing, _saving, _states, _upload
+from braid import _batches, _files, _listing, _saving, _states
+from braid._batches import Outgoing, Staging
 from braid._connection import INLINE, Place
 from braid._download import Download, stream_urls
 from braid._ignores import warn_of_unwanted
 from braid._left_out import LeftOut
-from braid._limit import MULTIPART_BYTES, Limit, weight_of
+from braid._limit import Limit, weight_of
 from braid._own_files import refuse_own
-from braid._transaction import Transaction
-from braid._upload import FileBody, Target
-from braid._warnings import held_in, warn
+from braid._transaction import Transaction, stage
+from braid._upload import Body, FileBody, Target
 from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedError
 from braid.v1 import object_pb2
 
@@ -92,12 +93,12 @@ def _download_directory(
     ref: Place, prefix: str, local: Path, parallel: int | None, tell: OnProgress | None
 ) -> Progress:
     folder, place = _saving.Folder(local, follows_links=False), _states.pin(ref, prefix)
-    request = object_pb2.GetUsageRequest(repository=place.repository, reference=place.reference, prefix=prefix)
-    usage = place.connection.rpc.call(request, object_pb2.Usage)
+    usage = _listing.measure_usage(place, prefix)
     if not usage.objects:
         raise NotFoundError(f"there is no object in '{ref.address(prefix)}'", subject=prefix)
     meter = _Meter(usage.objects, usage.bytes, tell)
-    failures, limit = _saving.Failures(), Limit(place, parallel)
+    failures, limit = _saving.Failures(), Limit(place.connection, parallel)
+    limited = limit.apply_to(place)
 
     def admitted(downloads: Iterator[object_pb2.Download]) -> Iterator[object_pb2.Download]:
         for found in downloads:
@@ -119,7 +120,7 @@ def _download_directory(
         if _is_marker(found.object):
             file.mkdir(parents=True, exist_ok=True)
         else:
-            _saving.save(Download(limit.place, found.object, found.url, found.expires_at.seconds), file, meter.add)
+            _saving.save(Download(limited, found.object, found.url, found.expires_at.seconds), file, meter.add)
         meter.add(files=1)
 
     downloads = admitted(stream_urls(place, prefix, INLINE + place.connection.cache_headers()))
@@ -135,17 +136,6 @@ def _is_marker(entry: object_pb2.Object) -> bool:
     return entry.path.endswith("/") and not entry.size
 
 
-@dataclass(frozen=True)
-class _File:
-    local: Path
-    target: Target
-    found: os.stat_result
-
-
-# A file that is sent in parts has no URL yet.
-_Job = tuple[_File, object_pb2.Upload | None]
-
-
 def upload(
     place: Place,
     local: Path,
@@ -155,40 +145,26 @@ def upload(
     parallel: int | None,
     tell: OnProgress | None,
 ) -> Progress:
-    """Stages a file, or the files of a folder. Small ones get their URLs, and are staged, in batches."""
+    """Stages a file, or the files of a folder."""
+    selected = _selected(place, local, path, transaction or Transaction(place.connection))
+    meter = _Meter(len(selected), sum(found.st_size for _, _, found in selected), tell)
+
+    @contextmanager
+    def open_body(file: Path, found: os.stat_result) -> Iterator[Body]:
+        with file.open("rb") as content:
+            yield FileBody(content, found, meter.add)
+
     files = [
-        _File(file, Target(name, _files.content_type_of(name), metadata), found)
-        for file, name, found in _selected(place, local, path, transaction or Transaction(place.connection))
+        Outgoing(Target(name, _files.content_type_of(name), metadata), found.st_size, partial(open_body, file, found))
+        for file, name, found in selected
     ]
-    meter = _Meter(len(files), sum(file.found.st_size for file in files), tell)
-
-    limit = Limit(place, parallel)
-    warnings: list[str] = []
-
-    def put(job: _Job) -> object_pb2.Link | None:
-        file, to = job
-        with file.local.open("rb") as content:
-            body = FileBody(content, file.found, meter.add)
-            if to is None:
-                with held_in(warnings):
-                    _files.store(limit.place, file.target, body, transaction)
-                meter.add(files=1)
-                return None
-            return _upload.put(limit.place, file.target, body, to)
-
-    def weight(job: _Job) -> int:
-        file, to = job
-        return MULTIPART_BYTES if to is None else weight_of(file.found.st_size)
-
-    # Large files come first, because they take longest.
-    large = [(file, None) for file in files if file.found.st_size > _upload.IN_PARTS_ABOVE]
-    small = [file for file in files if file.found.st_size <= _upload.IN_PARTS_ABOVE]
-    uploads = _batches.uploads(place, [(file.target, file.found.st_size) for file in small])
-    jobs: Iterator[_Job] = itertools.chain(large, zip(small, uploads, strict=True))
-    with limit.running(put, jobs, weight) as links:
-        _batches.stage_all(place, filter(None, links), transaction, lambda count: meter.add(files=count))
-    for warning in warnings:
-        warn(warning)
+    staging = Staging(
+        transaction,
+        stage_links=lambda links: stage(place, links, None),
+        store_large=partial(_files.store, transaction=transaction),
+        count_files=lambda count: meter.add(files=count),
+    )
+    _batches.upload_all(place, files, staging, parallel)
     return meter.progress
 
 

@@ -1,12 +1,13 @@
 """The converters for arguments that only fsspec has."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from fsspec.utils import stringify_path
 
 from braid._arguments import (
     as_count,
+    as_int,
     as_list,
     as_local_path,
     as_path,
@@ -34,6 +35,12 @@ def as_local_names(value: Any, name: str) -> str | list[str]:
 
 def as_depth(value: object) -> int | None:
     return None if value is None else as_count(value, "maxdepth", least=1)
+
+
+def as_parallel(options: Mapping[str, Any]) -> int | None:
+    """Reads `batch_size`, which limits the transfers in flight. In fsspec, 0 and -1 set no limit."""
+    given = options.get("batch_size")
+    return None if given is None else max(as_int(given, "batch_size"), 0) or None
 
 
 def check_callback(value: object) -> None:

@@ -20,22 +20,34 @@ class _Patterns(_Listing):
     def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> list[str]:
         """Returns the names that paths stand for. A directory has a slash if a file has its name too."""
         path, recursive, maxdepth = as_names(path, "path"), as_bool(recursive, "recursive"), as_depth(maxdepth)
-        found: set[str] = set()
-        for each in listed(path):
-            if self._is_pattern(each):
-                matches, depth = self._glob(each, maxdepth), maxdepth and maxdepth - 1
-                found.update(self._plain(name) for name in matches)
-                below = [name for name, kind in matches.items() if kind == "directory" and recursive and depth != 0]
-            else:
-                if (recursive or has_slash(each)) and not self.exists(each):
-                    raise NotFoundError(f"there is nothing at '{each}'", subject=each)
-                found.add(self._plain(each))
-                below, depth = [each] if recursive else [], maxdepth
-            for name in below:
-                found.update(set(self.find(name, depth, withdirs=True)) - {self._strip_protocol(name)})
-        if not found:
+        view = self._in_one_state(listed(path), keeps_versions=False) if recursive else self
+        if not (found := view._expand(listed(path), recursive, maxdepth)):
             raise NotFoundError(f"no file matches '{path}'", subject=str(path))
         return sorted(found)
+
+    def _expand(self, paths: list[str], recursive: bool, maxdepth: int | None) -> set[str]:
+        patterns = dict.fromkeys(filter(self._is_pattern, paths))
+        named = [each for each in paths if each not in patterns]
+        for each, kind in self._find_types([each for each in named if recursive or has_slash(each)]).items():
+            if kind is None:
+                raise NotFoundError(f"there is nothing at '{each}'", subject=each)
+        found: set[str] = set()
+        if recursive and len(paths) == len(named) == 1:
+            found = set(self.find(named[0], maxdepth, withdirs=True)) - {self._strip_protocol(named[0])}
+        elif recursive:
+            found = self._expand_directories(named, maxdepth)
+        for pattern in patterns:
+            matches = self._glob(pattern, maxdepth)
+            named += matches
+            if recursive and maxdepth != 1:
+                directories = [name for name, kind in matches.items() if kind == "directory"]
+                found |= self._expand_directories(directories, maxdepth and maxdepth - 1)
+        return found | self._shorten(named)
+
+    def _expand_directories(self, paths: list[str], depth: int | None) -> set[str]:
+        names = sorted(map(self._strip_protocol, paths), key=lambda name: f"{name}/")
+        roots = names if depth else _keep_outermost(names)
+        return {name for root in roots for name in self._list_names_below(root, depth)}
 
     def _for_reading(self, path: str | list[str], recursive: bool, in_one_step: int = BATCH_PATHS) -> Self:
         """Returns a view of one state, unless the paths are only as many plain names as the caller reads at once."""
@@ -45,7 +57,10 @@ class _Patterns(_Listing):
     def _expand_once(self, path: str | list[str], recursive: bool, maxdepth: int | None) -> list[str]:
         """Several listings of a changing branch are one state if they are the same a second time."""
         names = self.expand_path(path, recursive, maxdepth)
-        if len(paths := listed(path)) > 1 and _expands(paths, recursive) and self._can_change():
+        paths = listed(path)
+        has_several_roots = len(paths) > 1 or (recursive and maxdepth is not None and has_magic(paths[0]))
+        if has_several_roots and _expands(paths, recursive) and self._can_change():
+            self._forget_listings()
             for name in sorted(set(names).symmetric_difference(self.expand_path(path, recursive, maxdepth))):
                 at = self._locate(name)
                 raise lost_state(at.place, at.path)
@@ -72,10 +87,11 @@ class _Patterns(_Listing):
         found = {name + slash: info.get("type") for name, info in self.glob(pattern, maxdepth, detail=True).items()}
         return {name: kind for name, kind in found.items() if kind == "directory" or not slash}
 
-    def _plain(self, path: str) -> str:
-        """Returns the shortest name that means the same."""
-        name: str = self._strip_protocol(path)
-        return f"{name}/" if has_slash(path) and self.isfile(name) else name
+    def _shorten(self, paths: list[str]) -> set[str]:
+        """Returns the shortest names that mean the same."""
+        kinds = self._find_types([self._strip_protocol(path) for path in paths if has_slash(path)])
+        names = ((self._strip_protocol(path), has_slash(path)) for path in paths)
+        return {f"{name}/" if had_slash and kinds[name] == "file" else name for name, had_slash in names}
 
     def _copies(
         self, source: Any, destination: Any, recursive: bool, maxdepth: int | None, is_directory: Callable[[str], bool]
@@ -102,15 +118,14 @@ class _Patterns(_Listing):
         return names, _fs_places.place_below(root, names, destination)
 
     def _refuse_hidden(self, source: Any, maxdepth: int | None) -> None:
-        for each in listed(source):
-            matches = self._glob(each, maxdepth) if self._is_pattern(each) else {each: self._type(each)}
-            checked: tuple[str, ...] = ()
-            for path, kind in matches.items():
-                name = self._strip_protocol(path)
-                if kind == "directory" and "/" in name and not name.startswith(checked):
-                    # A listing by levels has no empty names.
-                    self._locate(name).refuse_hidden(empty_names=maxdepth is not None)
-                    checked += (f"{name}/",)
+        patterns = dict.fromkeys(filter(self._is_pattern, listed(source)))
+        kinds = self._find_types([each for each in listed(source) if each not in patterns])
+        for pattern in patterns:
+            kinds |= self._glob(pattern, maxdepth)
+        names = (self._strip_protocol(path) for path, kind in kinds.items() if kind == "directory")
+        for name in _keep_outermost([name for name in names if "/" in name]):
+            # A listing by levels has no empty names.
+            self._locate(name).refuse_hidden(empty_names=maxdepth is not None)
 
     def _matches(self, path: str, recursive: bool) -> list[str]:
         """Returns what a pattern matches, or else the name."""
@@ -134,6 +149,16 @@ class _Patterns(_Listing):
         is_directory = destination.endswith("/") or to.kind() == "directory"
         goes_inside = is_directory and not source.endswith("/") and at.name != to.name
         return [(at, to.child(at.name.rpartition("/")[2]) if goes_inside else to)]
+
+
+def _keep_outermost(directories: list[str]) -> list[str]:
+    """Leaves out the directories that are inside others. The rest come in the order of their paths."""
+    kept: list[str] = []
+    for prefix in sorted(f"{name}/" for name in directories):
+        # The listing of a repository has none of its commits.
+        if not kept or not prefix.startswith(kept[-1]) or kept[-1].count("/") < 2:
+            kept.append(prefix)
+    return [prefix[:-1] for prefix in kept]
 
 
 def _expands(paths: list[str], recursive: bool) -> bool:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from fsspec.utils import other_paths
 
-from braid._fs_listing import before_wildcard
+from braid._fs_levels import before_wildcard
 from braid._warnings import warn
 from braid.errors import InvalidArgumentError
 

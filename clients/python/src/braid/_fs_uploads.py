@@ -1,17 +1,26 @@
-"""Pairs the local files of a `put` with their destinations, without those that an upload leaves out."""
+"""Pairs the local files of a `put` with their destinations, without those that an upload leaves out, and sends them."""
 
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
 from glob import has_magic
 from pathlib import Path
 from typing import Any
 
 from fsspec.implementations.local import LocalFileSystem, make_path_posix
 
+from braid import _writes
+from braid._batches import Outgoing
+from braid._fs_arguments import as_parallel
+from braid._fs_callbacks import TransferCallbacks
 from braid._fs_listing import has_slash, listed
 from braid._fs_places import folder_of_pattern, place_below, place_flat, place_matches
+from braid._fs_writing import target_of
 from braid._ignores import warn_of_unwanted
 from braid._left_out import LeftOut
 from braid._own_files import refuse_own
+from braid._upload import Body, FileBody
 from braid.errors import NotFoundError
 
 Pair = tuple[str, str]
@@ -46,6 +55,32 @@ def pairs_of(
         places = place_below(root.rpartition("/")[0] if goes_inside else root, names, destination)
     wanted = set(kept)
     return [pair for pair in zip(names, places, strict=True) if pair[0] in wanted]
+
+
+def put_all(fs: Any, pairs: list[Pair], callback: Any, mode: str = "overwrite", **options: Any) -> None:
+    """Uploads files, and folders that are empty. It refuses wrong names and missing files before anything is sent."""
+    callbacks = TransferCallbacks(callback, len(pairs))
+
+    @contextmanager
+    def open_body(local: str, name: str) -> Iterator[Body]:
+        with open(local, "rb") as content:
+            found = os.fstat(content.fileno())
+            with callbacks.branch(local, name, found.st_size) as count_bytes:
+                yield FileBody(content, found, count_bytes)
+
+    files, folders = [], []
+    for local, name in pairs:
+        refuse_own(local)
+        if os.path.isdir(local):
+            folders.append((local, name))
+        else:
+            target = target_of(at := fs._locate(name), mode, **options)
+            files.append((at, Outgoing(target, os.path.getsize(local), partial(open_body, local, name))))
+    _writes.make_directories([(fs._locate(name), "") for local, name in folders if not os.listdir(local)], True)
+    for local, name in folders:
+        with callbacks.branch(local, name, None):
+            callbacks.count_files()
+    _writes.create_files(files, as_parallel(options), callbacks.count_files)
 
 
 def _kept(sources: list[str], names: list[str]) -> list[str]:

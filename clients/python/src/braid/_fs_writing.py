@@ -13,6 +13,7 @@ from braid._arguments import (
     as_str,
 )
 from braid._paths import Location
+from braid._rooms import check_rooms
 from braid._upload import Body, Target
 from braid.errors import (
     InvalidArgumentError,
@@ -42,7 +43,7 @@ def open_writer(
     target, name = target_of(at, "create" if mode == "xb" else "overwrite", **options), at.place.address(at.path)
     if at.transaction:
         # A refusal at the close would fail the whole transaction.
-        at.check_room("file")
+        check_rooms([(at, "file")])
     unstored = at.transaction.unstored if at.transaction else set()
 
     def store(content: IO[bytes]) -> None:

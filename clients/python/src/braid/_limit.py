@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 
-from braid._connection import Place
+from braid._connection import Connection, Place
 from braid._parallel import as_completed
 from braid._window import Window
 
@@ -26,20 +26,27 @@ _DESCRIPTORS_PER_FILE = 4
 class Limit:
     """Lets `parallel` files through at once, or else many small ones and few large ones. It serves one transfer."""
 
-    def __init__(self, place: Place, parallel: int | None) -> None:
-        self._files = max(min(parallel or _SMALL_FILES, _free_descriptors() // _DESCRIPTORS_PER_FILE), 1)
+    def __init__(self, connection: Connection, parallel: int | None) -> None:
+        self.files = max(min(parallel or _SMALL_FILES, _free_descriptors() // _DESCRIPTORS_PER_FILE), 1)
         self._bytes = max(parallel or 0, _LARGE_FILES) * _LARGE_BYTES
-        most = self._files + _EXTRA_REQUESTS
-        self._window = Window(place.connection.http, most if parallel else min(_FIRST_REQUESTS, most), most)
-        # Data that is transferred with this place counts against the limit.
-        self.place = replace(place, connection=place.connection.over(self._window))
+        most = self.files + _EXTRA_REQUESTS
+        self._window = Window(connection.http, most if parallel else min(_FIRST_REQUESTS, most), most)
+        # Data that is transferred over this connection counts against the limit.
+        self.connection = connection.over(self._window)
+
+    def apply_to(self, place: Place) -> Place:
+        return replace(place, connection=self.connection)
+
+    def check_running(self) -> None:
+        """Ends the calling work if the transfer has ended."""
+        self._window.check_running()
 
     @contextmanager
     def running[T, R](
         self, work: Callable[[T], R], items: Iterable[T], weight: Callable[[T], int]
     ) -> Iterator[Iterator[R]]:
         """Gives the block the results as they come. No work outlives the block."""
-        results = as_completed(work, items, self._files, weight, self._bytes, self._window.stop)
+        results = as_completed(work, items, self.files, weight, self._bytes, self._window.stop)
         try:
             yield results
         finally:

@@ -40,6 +40,11 @@ def first_path(place: Place, prefix: str, after: str = "") -> str | None:
     return next((item.object.path for page in pages for item in page.items), None)
 
 
+def measure_usage(place: Place, prefix: str) -> object_pb2.Usage:
+    request = object_pb2.GetUsageRequest(repository=place.repository, reference=place.reference, prefix=prefix)
+    return place.connection.rpc.call(request, object_pb2.Usage)
+
+
 def is_visible_directory(place: Place, path: str) -> bool:
     """Returns whether the caller may list an object below a path. That needs no permission for the path itself."""
     try:

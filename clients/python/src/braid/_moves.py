@@ -5,7 +5,8 @@ from contextlib import suppress
 
 from braid._branch import Branch
 from braid._new_names import check_new
-from braid._paths import Location
+from braid._paths import Location, find_kinds, share_read_ahead
+from braid._rooms import Claim, check_rooms, claim_rooms
 from braid._transaction import Transaction
 from braid.errors import AlreadyExistsError, InvalidArgumentError, UnsupportedError
 from braid.v1 import file_system_pb2
@@ -44,7 +45,7 @@ def _rename_directory(source: Location, destination: Location) -> bool:
     if source.kind() != "directory" or destination.kind():
         return False
     if not _rename_by_rules(source, destination):
-        destination.check_room("directory")
+        check_rooms([(destination, "directory")])
         Branch(source.place).move(source.prefix, destination.prefix)
     return True
 
@@ -70,24 +71,27 @@ def _rename_by_rules(source: Location, destination: Location) -> bool:
 
 def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
     """Returns the move of each object. None may replace an object that another brings or takes."""
+    sources, destinations = share_read_ahead([source for source, _ in moves]), [to for _, to in moves]
     found: dict[Location, Location] = {}
-    for source, destination in moves:
-        kind = source.kind()
+    claims: list[Claim] = []
+    kinds = zip(sources, destinations, find_kinds(sources), find_kinds(destinations), strict=True)
+    for source, destination, kind, replaced in kinds:
         if kind is None:
             raise source.not_found()
-        if (replaced := destination.kind()) not in (None, kind):
+        if replaced not in (None, kind):
             raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
-        destination.claim(transaction, kind)
+        claims.append((destination, kind))
         if kind == "file":
-            found[source] = destination.at(destination.file_path())
+            found[Location(source.place, source.path)] = Location(destination.place, destination.file_path())
             continue
         if not destination.path:
             source.refuse_hidden(empty_names=False)
-        for path in transaction.paths(source.place, source.prefix):
-            found[source.at(path)] = to = destination.child(path[len(source.prefix) :])
+        for path in source.list_paths(transaction):
+            to = destination.child(path[len(source.prefix) :])
+            found[Location(source.place, path)] = Location(to.place, to.path)
             if replaced:
-                is_marker = path.endswith("/")
-                to.at(to.path.removesuffix("/")).claim(transaction, "directory" if is_marker else "file")
+                claims.append((to.at(to.path.removesuffix("/")), "directory" if path.endswith("/") else "file"))
+    claim_rooms(transaction, claims)
     taken = set(found)
     for destination in found.values():
         if destination in taken and not destination.path.endswith("/"):

@@ -6,25 +6,24 @@ All reads of the file system pass through `Location`, which lays the changes of 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from heapq import merge
-from itertools import accumulate
+from itertools import chain
 from typing import Any, NamedTuple
 
 from braid import _listing, _names
 from braid._connection import INLINE, Place
 from braid._download import Download, LocalCopy, UnstagedDownload, presign, request_url, request_urls
+from braid._fs_levels import ANY_NAME, NameFilter
 from braid._lookups import BATCH_PATHS, Answer
-from braid._new_names import find_flaw
 from braid._pending import PendingPaths, Stored, Uploaded
+from braid._read_ahead import ReadAhead, Stretch, find_common_prefixes
 from braid._records import time_of
 from braid._states import Reading
 from braid._transaction import Transaction
 from braid.errors import (
-    AlreadyExistsError,
     InvalidArgumentError,
     MissingRefError,
     NotFoundError,
     PermissionDeniedError,
-    PreconditionFailedError,
 )
 from braid.v1 import object_pb2
 
@@ -58,6 +57,8 @@ class Location(NamedTuple):
     known_url: Answer | None = None
     # It is part of an operation that reads one state.
     reading: Reading | None = None
+    # It is part of an operation that may ask for many directories.
+    read_ahead: ReadAhead | None = None
 
     @property
     def name(self) -> str:
@@ -79,7 +80,9 @@ class Location(NamedTuple):
 
     def at(self, path: str) -> Location:
         """Returns another path of the same ref."""
-        return Location(self.place, path, transaction=self.transaction, reading=self.reading)
+        return Location(
+            self.place, path, transaction=self.transaction, reading=self.reading, read_ahead=self.read_ahead
+        )
 
     def child(self, name: str) -> Location:
         return self.at(self.prefix + name)
@@ -122,7 +125,26 @@ class Location(NamedTuple):
     @needing_ref()
     def has_objects(self, but_marker: bool = False) -> bool:
         """Returns whether there is an object in the directory of this name."""
-        return _names.has_objects_after(self.pending, self.source, self.prefix, self.prefix if but_marker else "")
+        pending, marker = self.pending, self.prefix if but_marker else ""
+        if not (stretch := self._fetch_stretch(self.prefix)):
+            return _names.has_objects_after(pending, self.source, self.prefix, marker)
+        unchanged = (path for path in stretch.list_paths(self.prefix) if path not in pending)
+        return any(path != marker for path in chain(unchanged, pending.existing(self.prefix)))
+
+    def is_known_directory(self) -> bool:
+        """Returns whether what was read ahead shows that this is a directory, and no file."""
+        stretch = self.read_ahead.find(self.place, self.path) if self.read_ahead else None
+        if not stretch or self.path in self.pending or next(stretch.list_paths(self.path), None) == self.path:
+            return False
+        return self.has_objects()
+
+    @needing_ref()
+    def measure_size(self) -> int | None:
+        """Returns the size of all objects in the directory, if they have data and the server knows them all."""
+        if self.pending.existing(self.prefix) or self.pending.has_deleted_in(self.prefix):
+            return None
+        usage = _listing.measure_usage(self.source, self.prefix)
+        return usage.bytes or None
 
     def is_visible_directory(self) -> bool:
         with suppress(PermissionDeniedError):
@@ -156,11 +178,11 @@ class Location(NamedTuple):
             return presign(*source, seconds).url
         return request_url(*source, self.place.connection.cache_headers()).url
 
-    def children(self) -> list[Info]:
+    def children(self, wanted: NameFilter = ANY_NAME) -> list[Info]:
         """Describes what is in a directory, by path."""
         root, pending = self.at("").name, self.pending
         found: dict[str, object_pb2.Object | None] = {}
-        for item in self._unchanged("/"):
+        for item in self._unchanged("/", wanted.start):
             if not item.common_prefix:
                 found[item.object.path] = item.object
             elif not pending.has_deleted_in(item.common_prefix) or self.at(item.common_prefix).has_objects():
@@ -172,7 +194,7 @@ class Location(NamedTuple):
             file_info(f"{root}/{path}", entry) if entry else directory_info(f"{root}/{path[:-1]}")
             for path, entry in sorted(found.items())
             # Neither the directory's marker nor an empty name can be told from the directory itself.
-            if path not in (self.prefix, self.prefix + "/")
+            if path not in (self.prefix, self.prefix + "/") and wanted.matches(path[len(self.prefix) :].rstrip("/"))
         ]
 
     def tree(self, with_directories: bool) -> dict[str, Info]:
@@ -193,26 +215,9 @@ class Location(NamedTuple):
             if entry.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
                 raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
 
-    def claim(self, changes: Transaction, kind: str) -> None:
-        """Has a transaction fail unless there is room for a new file or directory here."""
-        changes.check_name(lambda: self.check_room(kind))
-
-    def check_room(self, kind: str) -> None:
-        """Refuses a new file or directory that would hide something or be hidden, as far as the caller may look.
-
-        This foresees what the server decides.
-        """
-        if kind == "file" and self.is_visible_directory() and self.kind() != "file":
-            raise AlreadyExistsError(f"the directory '{self.path}' exists", subject=self.path)
-        names = self.path.split("/")
-        around = accumulate(names[:-1] if kind == "file" else names, "{}/{}".format)
-        # A directory in which the transaction has put something was checked then.
-        unchecked = [path for path in around if path and not self.pending.existing(path + "/")]
-        for at in looked_up([self.at(path) for path in unchecked if not find_flaw(path)]):
-            with suppress(PermissionDeniedError):
-                if at.entry():
-                    message = f"'{self.path}' cannot be made: '{at.path}' is a file"
-                    raise PreconditionFailedError(message, subject=at.path, reason="parent_not_directory")
+    def list_paths(self, changes: Transaction) -> list[str]:
+        """Returns the paths in the directory as they would be after some changes."""
+        return changes.paths(self.place, self.prefix, self._list(self.prefix))
 
     def file_path(self) -> str:
         """Returns the path for a file that is written."""
@@ -253,10 +258,22 @@ class Location(NamedTuple):
     def _entries(self, paths: Sequence[str]) -> Iterator[tuple[str, object_pb2.Object]]:
         return ((at.path, entry) for at in looked_up([self.at(path) for path in paths]) if (entry := at.entry()))
 
-    def _unchanged(self, delimiter: str = "") -> Iterator[object_pb2.ListItem]:
+    def _fetch_stretch(self, prefix: str) -> Stretch | None:
+        stretch = self.read_ahead.fetch(self.place, self.source, prefix) if self.read_ahead else None
+        # No lookup has preceded this question, and only the server can tell a missing directory from a forbidden one.
+        if stretch and self.has_slash and not any(stretch.list_paths(prefix)):
+            return None
+        return stretch
+
+    def _list(self, prefix: str, delimiter: str = "") -> Iterator[object_pb2.ListItem]:
+        if stretch := self._fetch_stretch(prefix):
+            return stretch.list_items(prefix, delimiter)
+        return _listing.items(self.source, prefix, delimiter)
+
+    def _unchanged(self, delimiter: str = "", start: str = "") -> Iterator[object_pb2.ListItem]:
         pending, source = self.pending, self.source
         with needing_ref():
-            for item in _listing.items(source, self.prefix, delimiter):
+            for item in self._list(self.prefix + start, delimiter):
                 if item.common_prefix:
                     yield item
                 elif item.object.path not in pending:
@@ -271,6 +288,7 @@ class Location(NamedTuple):
 
 def looked_up(locations: Sequence[Location], with_urls: bool = False) -> Iterator[Location]:
     """Yields the locations with their entries or URLs, which are fetched a batch at a time."""
+    locations = share_read_ahead(locations)
     for start in range(0, len(locations), BATCH_PATHS):
         batch = list(locations[start : start + BATCH_PATHS])
         wanted: dict[Place, dict[int, str]] = {}
@@ -284,6 +302,21 @@ def looked_up(locations: Sequence[Location], with_urls: bool = False) -> Iterato
                 at = batch[index]
                 batch[index] = at._replace(known_url=answer) if with_urls else at._replace(known_entry=answer)
         yield from batch
+
+
+def share_read_ahead(locations: Sequence[Location]) -> Sequence[Location]:
+    """Returns locations whose listings share calls, unless they do so already."""
+    if len(locations) < 2 or locations[0].read_ahead:
+        return locations
+    shared = ReadAhead(find_common_prefixes((at.place, at.path) for at in locations))
+    return [at._replace(read_ahead=shared) for at in locations]
+
+
+def find_kinds(locations: Sequence[Location]) -> list[str | None]:
+    """Returns the `kind` of each location. It asks in the order of paths, so that neighbours share their listings."""
+    order = sorted(range(len(locations)), key=lambda index: f"{locations[index].name}/")
+    kinds = dict(zip(order, map(Location.kind, looked_up([locations[index] for index in order])), strict=True))
+    return [kinds[index] for index in range(len(locations))]
 
 
 def file_info(name: str, entry: object_pb2.Object) -> Info:

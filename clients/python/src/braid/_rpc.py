@@ -62,6 +62,9 @@ _streams: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
 class Rpc:
     """Calls one node until it fails, and then the next. Each process opens channels of its own."""
 
+    # It grows after each change that any client of this process has tried.
+    changes_tried = 0
+
     def __init__(self, settings: Settings, attempts: int) -> None:
         self._settings = settings
         self._attempts = attempts
@@ -135,6 +138,8 @@ class Rpc:
                 return [response.FromString(message) for message, _ in self._stream_once(endpoint, proof, request, ())]
             except grpc.RpcError as failure:
                 error = self._failed(failure, endpoint, proof, is_write)
+            finally:
+                _note_attempt(is_write)
             retries.wait_after(error)
 
     def close(self) -> None:
@@ -156,6 +161,8 @@ class Rpc:
                 return answer
             except grpc.RpcError as failure:
                 error = self._failed(failure, endpoint, proof, is_write)
+            finally:
+                _note_attempt(is_write)
             if error.may_have_happened and not is_repeatable:
                 raise error
             retries.wait_after(error)
@@ -221,6 +228,11 @@ class Rpc:
             # To close it would cancel its calls.
             self._channels.pop(old, None)
         return self._channels.setdefault(key, _connect(endpoint, self._settings, proof))
+
+
+def _note_attempt(is_write: bool) -> None:
+    if is_write:
+        Rpc.changes_tried += 1
 
 
 def _add_authorization(headers: Headers, proof: Proof) -> Headers:

@@ -4,6 +4,7 @@ import os
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from dataclasses import replace
 from itertools import accumulate
 
 from braid import _listing, _names
@@ -41,7 +42,8 @@ class Transaction:
     def put(self, place: Place, link: object_pb2.Link, body: Body | None = None) -> None:
         self._check()
         offset = self._spool.keep(body) if self._spool and body else None
-        upload = Uploaded(place, link, _entry(link), offset)
+        # The place may be that of a transfer, whose connection ends with it.
+        upload = Uploaded(replace(place, connection=self._connection), link, _entry(link), offset)
         self._add(place, link.path, object_pb2.ApplyOperation(put=link), upload)
 
     def check_name(self, check: Callable[[], None]) -> None:
@@ -123,11 +125,11 @@ class Transaction:
         self._check()
         return self._spool.read(upload) if self._spool else None
 
-    def paths(self, place: Place, prefix: str) -> list[str]:
-        """Returns the paths with a prefix as they would be after it."""
+    def paths(self, place: Place, prefix: str, listed: Iterable[object_pb2.ListItem] | None = None) -> list[str]:
+        """Returns the paths with a prefix as they would be after it. `listed` is the server's listing of them."""
         self._decide_around(place, prefix)
         pending, found = self.pending(place), set()
-        for item in _listing.items(place, prefix):
+        for item in _listing.items(place, prefix) if listed is None else listed:
             self._decide_around(place, item.object.path.rpartition("/")[0])
             if item.object.path not in pending:
                 found.add(item.object.path)

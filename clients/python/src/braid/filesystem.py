@@ -5,7 +5,7 @@ Only a missing name counts as missing. The defaults of fsspec would take any fai
 
 import io
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -17,7 +17,7 @@ from fsspec.core import get_compression
 from fsspec.implementations.local import make_path_posix, trailing_sep
 from fsspec.spec import AbstractBufferedFile
 
-from braid import _files, _fs_uploads, _moves, _saving, _writes
+from braid import _files, _fs_copies, _fs_downloads, _fs_uploads, _moves, _saving, _writes
 from braid._arguments import (
     as_bool,
     as_data,
@@ -31,18 +31,19 @@ from braid._arguments import (
 from braid._branch import Branch
 from braid._client import Client
 from braid._download import Download, changed
-from braid._fs_arguments import as_depth, as_local_name, as_local_names, as_name, as_names, check_callback
+from braid._fs_arguments import as_depth, as_local_name, as_local_names, as_name, as_names, as_parallel, check_callback
+from braid._fs_callbacks import TransferCallbacks
+from braid._fs_downloads import ByteRange, LocalTarget
 from braid._fs_listing import has_slash, listed, surrounding
 from braid._fs_patterns import _Patterns
 from braid._fs_writing import TEXT_OPTIONS, open_writer, target_of
+from braid._limit import Limit
 from braid._lookups import BATCH_PATHS
 from braid._own_files import refuse_own
-from braid._parallel import in_order
-from braid._paths import Location, file_info, looked_up
+from braid._paths import Location, file_info, find_kinds, share_read_ahead
 from braid._pending import Spool
-from braid._states import LostStateError
 from braid._transaction import Transaction
-from braid._upload import Body, FileBody, Target
+from braid._upload import Body, FileBody
 from braid.errors import (
     InvalidArgumentError,
     PreconditionFailedError,
@@ -51,7 +52,6 @@ from braid.errors import (
 
 # What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
 _COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
-_PARALLEL_READS = 16
 
 
 class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
@@ -128,7 +128,8 @@ class BraidFileSystem(_Patterns):
         return self._locate(path).url(expiration and int(expiration))
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        return _read(self._locate(path), optional(as_int, start, "start"), optional(as_int, end, "end"))
+        at, part = self._locate(path), ByteRange(optional(as_int, start, "start"), optional(as_int, end, "end"))
+        return part.read_from(at.download())
 
     def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
         path, on_error = as_names(path, "path"), as_str(on_error, "on_error")
@@ -137,30 +138,37 @@ class BraidFileSystem(_Patterns):
         if len(names) == 1 and not isinstance(path, list) and names[0] == self._strip_protocol(path):
             return view.cat_file(names[0], **options)
         handling = "raise" if on_error == "raise" else "return"
-        read = view.cat_ranges(names, options.get("start"), options.get("end"), on_error=handling)
+        start, end = options.get("start"), options.get("end")
+        read = view.cat_ranges(names, start, end, on_error=handling, batch_size=options.get("batch_size"))
         found = zip(names, read, strict=True)
         return {name: data for name, data in found if on_error == "return" or not isinstance(data, Exception)}
 
     def cat_ranges(
-        self, paths: list[str], starts: Any, ends: Any, max_gap: int | None = None, on_error: str = "return", **_: Any
+        self,
+        paths: list[str],
+        starts: Any,
+        ends: Any,
+        max_gap: int | None = None,
+        on_error: str = "return",
+        **options: Any,
     ) -> list[Any]:
-        def read(job: tuple[str, Location | None, int | None, int | None]) -> bytes | Exception:
-            path, at, start, end = job
-            try:
-                return _read(at or self._locate(path), start, end)
-            except Exception as error:
-                if on_error != "return" or isinstance(error, LostStateError):
-                    raise
-                return error
-
         if optional(as_int, max_gap, "max_gap") is not None:
             raise UnsupportedError("ranges are not merged: give no max_gap")
         if not isinstance(paths, list):
             raise wrong_type(paths, "paths", "a list")
         paths, on_error = as_list(as_name, paths, "paths"), as_str(on_error, "on_error")
         starts, ends = _offsets(starts, "starts", len(paths)), _offsets(ends, "ends", len(paths))
-        jobs = zip(paths, self._look_up_urls(paths), starts, ends, strict=True)
-        return list(in_order(read, jobs, _PARALLEL_READS))
+        parallel = as_parallel(options)
+        ranges: dict[str, dict[int, ByteRange]] = {}
+        for number, (path, start, end) in enumerate(zip(paths, starts, ends, strict=True)):
+            ranges.setdefault(path, {})[number] = ByteRange(start, end)
+
+        def locate(path: str, at: Location | None) -> Location:
+            return at or self._locate(path)
+
+        found = zip(ranges, self._look_up_urls(list(ranges)), strict=True)
+        files = ((partial(locate, path, at), ranges[path]) for path, at in found)
+        return _fs_downloads.read_ranges(self.client._connection, files, parallel, on_error == "return")
 
     def get(
         self,
@@ -178,15 +186,7 @@ class BraidFileSystem(_Patterns):
         view, failures = self._for_reading(rpath, recursive), _saving.Failures()
         copies = zip(*view._copies(rpath, lpath, recursive, maxdepth, _is_folder), strict=False)
         named = {self._strip_protocol(each) for each in listed(rpath)}
-        pairs = _admitted(copies, named, lpath, failures)
-        callback.set_size(len(pairs))
-        found = view._look_up_urls([name for name, _ in pairs])
-        for (name, file), at in callback.wrap(zip(pairs, found, strict=True)):
-            with callback.branched(name, file) as child, failures.noting():
-                if at and isinstance(file, str | os.PathLike):
-                    _save(at, Path(file), child)
-                else:
-                    view.get_file(name, file, child, **options)
+        view._save_pairs(_fs_downloads.admit_copies(copies, named, lpath, failures), callback, failures, options)
         failures.raise_any()
 
     def get_file(
@@ -200,12 +200,14 @@ class BraidFileSystem(_Patterns):
             super().get_file(rpath, lpath, callback, outfile, **options)
         else:
             refuse_own(file := as_local_name(lpath, "lpath"))
-            _save(self._locate(rpath), Path(file), callback)
+            _fs_downloads.save_one(self._locate(rpath), Path(file), callback)
 
     def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
         given = path.items() if isinstance(path, Mapping) else [(path, value)]
-        for name, content in [(as_name(name, "path"), as_data(content, "value")) for name, content in given]:
-            self.pipe_file(name, content, **options)
+        contents = [(self._locate(name), as_data(content, "value")) for name, content in given]
+        mode = options.pop("mode", "overwrite")
+        files = [(at, _writes.build_outgoing(target_of(at, mode, **options), content)) for at, content in contents]
+        _writes.create_files(files, as_parallel(options))
 
     def pipe_file(self, path: str, value: Any, mode: str = "overwrite", **options: Any) -> None:
         at = self._locate(path)
@@ -224,8 +226,7 @@ class BraidFileSystem(_Patterns):
         lpath, rpath = as_local_names(lpath, "lpath"), as_names(rpath, "rpath")
         recursive, maxdepth = as_bool(recursive, "recursive"), as_depth(maxdepth)
         check_callback(callback)
-        pairs = _fs_uploads.pairs_of(self, lpath, rpath, recursive, maxdepth)
-        super().put([file for file, _ in pairs], [name for _, name in pairs], callback=callback, **options)
+        _fs_uploads.put_all(self, _fs_uploads.pairs_of(self, lpath, rpath, recursive, maxdepth), callback, **options)
 
     def put_file(
         self, lpath: str, rpath: str, callback: Any = DEFAULT_CALLBACK, mode: str = "overwrite", **options: Any
@@ -245,7 +246,7 @@ class BraidFileSystem(_Patterns):
             _writes.create_file(at, target, body)
 
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
-        _copy(self._locate(as_name(path1, "path1")), self._locate(as_name(path2, "path2")))
+        _fs_copies.copy_all([(self._locate(as_name(path1, "path1")), self._locate(as_name(path2, "path2")))])
 
     def copy(
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
@@ -256,12 +257,7 @@ class BraidFileSystem(_Patterns):
         old, new = view._copies(path1, path2, recursive, maxdepth, lambda path: has_slash(path) or self.isdir(path))
         pairs = [(view._locate(source), self._locate(to)) for source, to in zip(old, new, strict=False)]
         view._meet(old)
-        for source, destination in pairs:
-            try:
-                _copy(source, destination)
-            except FileNotFoundError:
-                if (options.get("on_error") or "raise") == "raise":
-                    raise
+        _fs_copies.copy_all(pairs, (options.get("on_error") or "raise") != "raise", as_parallel(options))
         # The server copies what is at a path by then, so only a later look shows that this was the version met.
         replaced = {destination.name for _, destination in pairs}
         view._meet([name for name in old if self._strip_protocol(name) not in replaced], again=True)
@@ -296,7 +292,7 @@ class BraidFileSystem(_Patterns):
         self.makedirs(path, exist_ok=create_parents)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
-        _make_directories(self._locate(path), as_bool(exist_ok, "exist_ok"))
+        _writes.make_directories([(self._locate(path), "")], as_bool(exist_ok, "exist_ok"))
 
     def rmdir(self, path: str) -> None:
         at = self._locate(path)
@@ -351,6 +347,31 @@ class BraidFileSystem(_Patterns):
         cache = {"cache_type": options.get("cache_type", "readahead"), "cache_options": cache_options}
         return BraidFile(self, at, download, block_size=block_size, **cache)
 
+    def _save_pairs(
+        self, pairs: list[tuple[str, Any]], callback: Any, failures: _saving.Failures, options: dict[str, Any]
+    ) -> None:
+        """Open files, and paths that come again, are written afterwards and in order, by the caller's thread."""
+        callbacks, parallel = TransferCallbacks(callback, len(pairs)), as_parallel(options)
+        found = zip(pairs, self._look_up_urls([name for name, _ in pairs]), strict=True)
+        one_by_one: list[tuple[str, Location | None, Any]] = []
+
+        def select_targets() -> Iterator[LocalTarget]:
+            taken: set[str] = set()
+            for (name, file), at in found:
+                if len(pairs) > 1 and at and isinstance(file, str | os.PathLike) and os.path.abspath(file) not in taken:
+                    taken.add(os.path.abspath(file))
+                    yield LocalTarget(name, at, file)
+                else:
+                    one_by_one.append((name, at, file))
+
+        _fs_downloads.save_all(Limit(self.client._connection, parallel), select_targets(), callbacks, failures)
+        for name, at, file in callback.wrap(one_by_one):
+            with callback.branched(name, file) as child, failures.noting():
+                if at and isinstance(file, str | os.PathLike):
+                    _fs_downloads.save_one(at, Path(file), child)
+                else:
+                    self.get_file(name, file, child, **options)
+
     def _look_up_urls(self, paths: list[str]) -> Iterator[Location | None]:
         """One lookup has one snapshot. More must agree with a first look at all their files."""
         if len(paths) <= BATCH_PATHS:
@@ -366,7 +387,7 @@ class BraidFileSystem(_Patterns):
 
     def _remove(self, locations: list[Location], recursive: bool) -> None:
         changes = self._changes or Transaction(self.client._connection)
-        kinds = [(at, at.kind()) for at in looked_up(locations)]
+        kinds = list(zip(share_read_ahead(locations), find_kinds(locations), strict=True))
         for at, kind in kinds:
             if kind is None:
                 raise at.not_found()
@@ -374,13 +395,13 @@ class BraidFileSystem(_Patterns):
                 raise InvalidArgumentError(f"'{at.name}' is a whole ref: remove '{at.name}/*', or delete the branch")
             if kind == "directory" and not recursive:
                 raise IsADirectoryError(f"'{at.name}' is a directory: pass recursive=True")
-        for at, kind in kinds:
+        for at, kind in sorted(kinds, key=lambda each: f"{each[0].name}/"):
             if kind == "directory" and len(kinds) == 1:
                 self._branch(at).delete_directory(at.path)
                 continue
             # A directory that the file hides would otherwise appear in its place.
             if kind == "directory" or (recursive and at.is_visible_directory()):
-                for path in changes.paths(at.place, at.prefix):
+                for path in at.list_paths(changes):
                     changes.delete(at.place, path)
             if kind == "file":
                 changes.delete(at.place, at.path)
@@ -388,71 +409,8 @@ class BraidFileSystem(_Patterns):
             changes.apply()
 
 
-def _read(at: Location, start: int | None, end: int | None) -> bytes:
-    download = at.download()
-    start, end, _step = slice(start, end).indices(download.entry.size)
-    return download.read(start, end)
-
-
 def _offsets(given: Any, name: str, count: int) -> list[int | None]:
     return [optional(as_int, each, name) for each in (given if isinstance(given, list) else [given] * count)]
-
-
-def _save(at: Location, file: Path, callback: Any) -> None:
-    try:
-        download = at.download()
-    except IsADirectoryError:
-        os.makedirs(file, exist_ok=True)
-        return
-    callback.set_size(download.entry.size)
-    _saving.save_through(download, file, callback.relative_update)
-
-
-def _admitted(
-    copies: Iterable[tuple[str, Any]], named: set[str], destination: str | list[Any], failures: _saving.Failures
-) -> list[tuple[str, Any]]:
-    """Returns the names and local files that a download may write. It refuses before anything is written."""
-    folder = _saving.Folder(Path(destination), follows_links=True) if isinstance(destination, str) else None
-    pairs = []
-    for name, file in copies:
-        inside = file[len(str(destination).rstrip("/")) + 1 :].removesuffix("/") if folder else ""
-        if inside:
-            _saving.check_name(inside, name)
-        if isinstance(file, str | os.PathLike) and (name in named or not folder):
-            refuse_own(os.fspath(file))
-        with failures.noting():
-            if not (folder and inside) or folder.admits(inside, name):
-                pairs.append((name, file))
-    if folder:
-        folder.warn_of_skipped()
-    return pairs
-
-
-def _copy(source: Location, destination: Location) -> None:
-    kind = source.kind()
-    if kind is None:
-        raise source.not_found()
-    if kind == "directory":
-        if not source.has_objects(but_marker=True):
-            _make_directories(destination, exist_ok=True, source=source.path)
-    elif source.place.repository == destination.place.repository:
-        _writes.copy_file(source, destination)
-    else:
-        download = source.download()
-        entry = download.entry
-        target = Target(destination.file_path(), entry.content_type, dict(entry.metadata), source=source.path)
-        with _files.Writer(destination.name, lambda data: _writes.create_file(destination, target, Body(data))) as file:
-            file.writelines(download.chunks(0, entry.size))
-
-
-def _make_directories(at: Location, exist_ok: bool, source: str = "") -> None:
-    kind = at.kind()
-    if kind is None and at.has_slash:
-        kind = at._replace(has_slash=False).kind()
-    if kind is None:
-        _writes.make_directory(at, source)
-    elif kind == "file" or not exist_ok:
-        raise _files.exists(at.place, at.path)
 
 
 def _is_folder(local: str) -> bool:
