@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::job::Job;
 use crate::parquet::send_records;
 use crate::row_diff::{Progress, RowDiff};
+use crate::row_merge::RowMerge;
 use crate::table::Table;
 
 /// The only argument of the child process.
@@ -48,9 +49,11 @@ pub enum FromDecoder {
     Page(Table),
     /// The result of [`Job::Diff`].
     Diff(RowDiff),
+    /// The result of [`Job::Merge`]. A merge that is refused ends with [`Self::Failed`].
+    Merge(RowMerge),
     /// The result of [`Job::Pdf`], in Base64.
     Pdf(String),
-    /// Records of [`Job::Records`], for [`for_each_record`](crate::for_each_record).
+    /// Records of [`Job::Records`], for [`for_each_record`](crate::for_each_record), or the next bytes of the file of a [`Job::Merge`].
     Batch {
         /// The number of bytes, which follow the line.
         length: usize,
@@ -78,6 +81,7 @@ pub fn run_job(job: &Job, parent: &Arc<dyn Parent>) -> FromDecoder {
     let result = match job {
         Job::Page(job) => crate::page::page(job, parent).map(FromDecoder::Page),
         Job::Diff(job) => crate::compare::compare(job, parent).map(FromDecoder::Diff),
+        Job::Merge(job) => crate::merge::merge(job, parent).map(FromDecoder::Merge),
         Job::Pdf(blob) => crate::pdf::inert_copy(blob, parent).map(FromDecoder::Pdf),
         Job::Records { contents, size } => {
             let mut deliver = |bytes: Vec<u8>| {

@@ -143,7 +143,7 @@ fn is_delimiter(byte: u8) -> bool {
     byte.is_ascii() && !b"\"\r\n".contains(&byte)
 }
 
-fn name(delimiter: u8) -> String {
+pub(crate) fn name(delimiter: u8) -> String {
     let known = DELIMITERS.iter().find(|(known, _)| *known == delimiter);
     known.map_or_else(|| format!("'{}'", delimiter.escape_ascii()), |(_, name)| (*name).to_owned())
 }

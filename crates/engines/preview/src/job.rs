@@ -7,12 +7,13 @@ use crate::dialect::CsvOptions;
 
 /// A piece of work for a decoder process.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "a process has one job at a time")]
 pub enum Job {
     /// Reads some rows.
     Page(PageJob),
     /// Compares the rows of two lists of files.
     Diff(DiffJob),
+    /// Merges the rows of two versions of a file.
+    Merge(MergeJob),
     /// Copies the pages of a PDF into a new one, without anything that acts.
     Pdf(Blob),
     /// Sends the records of the blob 0 in [batches](crate::FromDecoder::Batch).
@@ -68,6 +69,57 @@ pub struct DiffJob {
     pub max_passes: u32,
     /// Seeds the hashes. It must be random, so that nobody can prepare two rows with one hash.
     pub seed: u64,
+}
+
+/// Asks for the three-way merge of a CSV or JSON Lines file. The merged bytes depend on neither the memory nor the seed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MergeJob {
+    /// The version from which both sides began, unless both added the file.
+    pub base: Option<Blob>,
+    /// The version that is merged into.
+    pub destination: Blob,
+    /// The incoming version.
+    pub source: Blob,
+    /// The format of all three.
+    pub format: Format,
+    /// The names of the columns that identify a row.
+    pub key: Vec<String>,
+    /// Decisions of conflicts.
+    pub decisions: Vec<RowDecision>,
+    /// The side that wins the conflicts that no decision names.
+    pub fallback: Option<MergeSide>,
+    /// Whether the merged bytes are sent, in [batches](crate::FromDecoder::Batch). They count only if the outcome is a merge.
+    pub sends_bytes: bool,
+    /// The most conflicts to list, up to [`MAX_LISTED_CONFLICTS`](crate::MAX_LISTED_CONFLICTS).
+    pub listed_conflicts: usize,
+    /// The memory to plan with. If a side is in another order than the base, the process can take half as much again.
+    pub memory_bytes: u64,
+    /// The most passes over a version for matching keys, and again for writing. A merge that needs more is refused.
+    pub max_passes: u32,
+    /// Seeds the hashes. It must be random, so that nobody can prepare two rows with one hash.
+    pub seed: u64,
+}
+
+/// One of the two versions that are merged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MergeSide {
+    /// The version that is merged into.
+    Destination,
+    /// The incoming version.
+    Source,
+}
+
+/// Picks a side for the conflicts of a cell, of a row or of a column.
+///
+/// A decision for a cell goes before one for its row, and that before one for its column. Of two with the same names, the later counts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RowDecision {
+    /// The values of the key columns, whole or as a [conflict](crate::RowConflict) gives them. It is empty for a whole column.
+    pub key: Vec<String>,
+    /// The name of the column, whole or as a conflict gives it. It is `None` for a whole row.
+    pub column: Option<String>,
+    /// The side that wins.
+    pub side: MergeSide,
 }
 
 /// The rows of a list of files.

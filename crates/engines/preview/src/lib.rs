@@ -1,4 +1,4 @@
-//! Previews and diffs of users' files. Each takes bounded time and memory, whatever the file holds.
+//! Previews, diffs and merges of users' files. Each takes bounded time and memory, whatever the file holds.
 //!
 //! The decoder process, which makes some of them, also reads checkpoints, inventories and schemas from Parquet.
 
@@ -16,11 +16,13 @@ mod job;
 mod json;
 mod kind;
 mod markdown;
+mod merge;
 mod notebook;
 mod page;
 mod parquet;
 mod pdf;
 mod row_diff;
+mod row_merge;
 mod rows;
 mod safe_html;
 mod sentences;
@@ -40,7 +42,8 @@ pub use self::diff::{Line, LineKind, Span, TextDiff, changed_words, diff};
 pub use self::html::{escape, one_line};
 pub use self::in_process::InProcess;
 pub use self::job::{
-    Blob, Contents, DataFile, Delete, DiffJob, Field, Format, Job, Literal, PageJob, RowSet,
+    Blob, Contents, DataFile, Delete, DiffJob, Field, Format, Job, Literal, MergeJob, MergeSide, PageJob,
+    RowDecision, RowSet,
 };
 pub use self::json::indent;
 pub use self::kind::{Compression, Kind};
@@ -49,6 +52,9 @@ pub use self::notebook::{Cell, Notebook, Part, notebook};
 pub use self::parquet::{Element, FOOTER_END_BYTES, Repetition, footer_bytes, schema_elements};
 pub use self::pdf::PDF_BYTES;
 pub use self::row_diff::{ColumnDiff, Progress, RowChange, RowDiff};
+pub use self::row_merge::{
+    Contribution, MAX_LISTED_CONFLICTS, MergeOutcome, RowConflict, RowConflictKind, RowMerge,
+};
 pub use self::safe_html::{Resolve, Target};
 pub use self::table::{Column, Table};
 pub use self::text::{Text, decode};

@@ -7,12 +7,13 @@
 mod csv;
 mod deletes;
 pub(crate) mod deletion_vector;
-mod json;
+pub(crate) mod json;
 mod json_lines;
 mod lines;
 mod segment;
 mod selection;
 mod survey;
+mod verbatim;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, PoisonError};
@@ -22,6 +23,7 @@ use self::deletes::Deletes;
 pub(crate) use self::segment::{FileColumns, OnValue, Segment};
 pub(crate) use self::selection::Selection;
 pub(crate) use self::survey::{Extent, Survey, distinct_names};
+pub(crate) use self::verbatim::{FileEnd, TextForm, VerbatimFile, VerbatimRow};
 use crate::blobs::Blobs;
 use crate::job::{Blob, DataFile, Field, Format, RowSet};
 use crate::parquet::ParquetFile;

@@ -6,7 +6,7 @@ use crate::dialect::CsvOptions;
 use crate::job::Field;
 
 /// Maximum size of a cell.
-const CELL_BYTES: usize = 1024;
+pub(crate) const CELL_BYTES: usize = 1024;
 /// Maximum size of all cells of a result.
 pub(crate) const CELLS_BYTES: usize = 3 << 20;
 

@@ -14,8 +14,9 @@ use crate::blobs::MAX_READ_BYTES;
 use crate::in_process::read_batches;
 use crate::rows::deletion_vector;
 use crate::{
-    Blob, Contents, CsvOptions, DataFile, DiffJob, Element, FOOTER_END_BYTES, Format, FromDecoder, Kind,
-    PageJob, Parent, RowDiff, RowSet, Table, footer_bytes, for_each_action, for_each_record,
+    Blob, Compression, Contents, CsvOptions, DataFile, DiffJob, Element, FOOTER_END_BYTES, Format,
+    FromDecoder, Kind, MergeJob, MergeOutcome, MergeSide, PageJob, Parent, RowDecision, RowDiff, RowMerge,
+    RowSet, Table, footer_bytes, for_each_action, for_each_record,
 };
 
 #[derive(Default)]
@@ -63,6 +64,42 @@ impl Files {
     pub(crate) fn diff(self: &Arc<Self>, job: &DiffJob) -> Result<RowDiff, String> {
         crate::compare::compare(job, &(Arc::clone(self) as _))
     }
+
+    /// Adds the base, the destination and the source of a file.
+    pub(crate) fn add_merge(
+        &self,
+        name: &str,
+        [base, destination, source]: [&[u8]; 3],
+        key: &[&str],
+    ) -> MergeJob {
+        let destination = self.add(name, destination);
+        MergeJob {
+            base: Some(self.add(name, base).blob),
+            destination: destination.blob,
+            source: self.add(name, source).blob,
+            format: destination.format,
+            key: key.iter().map(|name| (*name).to_owned()).collect(),
+            sends_bytes: true,
+            listed_conflicts: 100,
+            memory_bytes: 64 << 20,
+            max_passes: 256,
+            seed: 1,
+            ..MergeJob::default()
+        }
+    }
+
+    /// Also returns the bytes that the job has sent.
+    pub(crate) fn merge(self: &Arc<Self>, job: &MergeJob) -> Result<(RowMerge, Vec<u8>), String> {
+        self.messages.lock().expect("pushing does not panic").clear();
+        let merge = crate::merge::merge(job, &(Arc::clone(self) as _))?;
+        let mut sent = Vec::new();
+        for message in self.messages.lock().expect("pushing does not panic").iter() {
+            if let FromDecoder::Batch { bytes, .. } = message {
+                sent.extend_from_slice(bytes);
+            }
+        }
+        Ok((merge, sent))
+    }
 }
 
 pub(crate) fn set(files: impl IntoIterator<Item = DataFile>) -> RowSet {
@@ -84,7 +121,8 @@ pub(crate) fn job([before, after]: [RowSet; 2], key: &[&str]) -> DiffJob {
     }
 }
 
-/// Reads bytes as a deletion vector, as CSV and as JSON Lines. A diff with their first half must account for each row.
+/// Reads bytes as a deletion vector, as CSV and as JSON Lines. A diff with their first half must account for each row,
+/// and a merge must keep them as they are.
 pub fn any_rows(bytes: &[u8]) {
     let _ = deletion_vector::decode(bytes, 100, &mut |row| assert!(row < 100));
     for name in ["a.csv", "a.jsonl"] {
@@ -102,7 +140,37 @@ pub fn any_rows(bytes: &[u8]) {
             }
             Err(cause) => assert!(!cause.ends_with("it is damaged"), "a reader panicked"),
         }
+        check_merges(name, bytes);
     }
+}
+
+/// Merges bytes with themselves, and then their three parts between NULs.
+fn check_merges(name: &str, bytes: &[u8]) {
+    let mut parts = bytes.split(|byte| *byte == 0);
+    let versions = [(); 3].map(|()| parts.next().unwrap_or_default());
+    for key in ["a", "column1"] {
+        let files = Files::new();
+        let job = files.add_merge(name, [bytes; 3], &[key]);
+        if let Ok((RowMerge { outcome: MergeOutcome::Merged { .. }, .. }, merged)) = files.merge(&job) {
+            assert!(merged == bytes || Compression::of(&bytes[..bytes.len().min(4)]).is_some());
+        }
+        check_decisions(&files, files.add_merge(name, versions, &[key]));
+    }
+}
+
+/// Deciding each conflict by its name must give what the fallback gives, with any seed.
+fn check_decisions(files: &Arc<Files>, job: MergeJob) {
+    let Ok((found, _)) = files.merge(&job) else { return };
+    let MergeOutcome::Conflicts { total, first } = found.outcome else { return };
+    if total > first.len() as u64 {
+        return;
+    }
+    let side = MergeSide::Source;
+    let by_fallback = files.merge(&MergeJob { fallback: Some(side), seed: 2, ..job.clone() });
+    let decisions =
+        first.into_iter().map(|conflict| RowDecision { key: conflict.key, column: conflict.column, side });
+    assert_eq!(files.merge(&MergeJob { decisions: decisions.collect(), ..job }), by_fallback);
+    assert_eq!(by_fallback.map(|(merge, _)| merge.decided), Ok(total));
 }
 
 /// The names of the actions that a Delta checkpoint can have.

@@ -1,7 +1,8 @@
-//! Pages and diffs, from the bytes of files to their results.
+//! Pages, diffs and merges, from the bytes of files to their results.
 
 mod checkpoints;
 mod inventories;
+mod merges;
 mod model;
 mod parquet_files;
 mod parts;

@@ -14,14 +14,16 @@ use crate::job::{Blob, Field};
 use crate::value::Value;
 
 pub(super) struct CsvFile {
-    lines: Lines,
-    dialect: Dialect,
+    pub(super) lines: Lines,
+    pub(super) dialect: Dialect,
     header: Vec<String>,
     /// Whether the caller has said if there is one.
     is_header_given: bool,
     line: Vec<u8>,
     /// The line in which the last record began.
-    first_line: u64,
+    pub(super) first_line: u64,
+    /// If the lines are copied: where in the copy the last record begins, and where each of its cells ends.
+    pub(super) bounds: Vec<u32>,
     quoted_cells: u64,
     blank_lines: u64,
     open_quotes: Findings,
@@ -30,7 +32,7 @@ pub(super) struct CsvFile {
 
 /// The cells of some records, one after the other.
 #[derive(Default)]
-struct Records {
+pub(super) struct Records {
     bytes: Vec<u8>,
     cell_ends: Vec<u32>,
     /// For each record, the index of its first cell and the number of its cells.
@@ -43,30 +45,55 @@ impl Records {
         &self.bytes[start as usize..self.cell_ends[index] as usize]
     }
 
+    pub(super) fn has_only_empty_cells(&self) -> bool {
+        self.bytes.is_empty()
+    }
+
+    pub(super) fn has_only_blanks(&self) -> bool {
+        self.bytes.trim_ascii().is_empty()
+    }
+
     /// Removes the last record.
-    fn pop(&mut self) {
+    pub(super) fn pop(&mut self) {
         self.cell_ends.truncate(self.records.pop().map_or(0, |(first, _)| first));
         self.bytes.truncate(self.cell_ends.last().map_or(0, |end| *end as usize));
     }
 }
 
 impl CsvFile {
-    pub(super) fn open(blobs: &Blobs, blob: &Blob, options: &CsvOptions) -> Result<Self> {
+    /// Opens a file before its first line.
+    pub(super) fn open_at_start(blobs: &Blobs, blob: &Blob, options: &CsvOptions) -> Result<Self> {
         let chunks = Chunks::open(blobs, blob)?;
         let dialect = Dialect::detect(&blob.name, &chunks.chunk, chunks.has_more, options)?;
-        let mut file = Self {
+        Ok(Self {
             lines: Lines::new(chunks, dialect.encoding),
             dialect,
             header: Vec::new(),
             is_header_given: options.header.is_some(),
             line: Vec::new(),
             first_line: 0,
+            bounds: Vec::new(),
             quoted_cells: 0,
             blank_lines: 0,
             open_quotes: Findings::default(),
             stray_quotes: Findings::default(),
-        };
-        while file.lines.number < file.dialect.skip_lines as u64 && file.lines.read(&mut file.line)? {}
+        })
+    }
+
+    pub(super) fn skip_preamble(&mut self) -> Result<()> {
+        while self.lines.number < self.dialect.skip_lines as u64 && self.lines.read(&mut self.line)? {}
+        Ok(())
+    }
+
+    /// Returns the line of the first quotation mark that does not enclose a whole cell.
+    pub(super) fn first_misquoted_line(&self) -> Option<u64> {
+        let found = [&self.open_quotes, &self.stray_quotes].into_iter().filter(|findings| findings.count > 0);
+        found.map(|findings| findings.first_line).min()
+    }
+
+    pub(super) fn open(blobs: &Blobs, blob: &Blob, options: &CsvOptions) -> Result<Self> {
+        let mut file = Self::open_at_start(blobs, blob, options)?;
+        file.skip_preamble()?;
         let mut header = Records::default();
         if file.dialect.has_header && file.read(&mut header)? {
             file.header = (0..header.cell_ends.len())
@@ -181,7 +208,7 @@ impl CsvFile {
     }
 
     /// Appends the next record. Returns `false` at the end of the file.
-    fn read(&mut self, to: &mut Records) -> Result<bool> {
+    pub(super) fn read(&mut self, to: &mut Records) -> Result<bool> {
         let blank_is_row = self.dialect.width == 1 && !(self.dialect.has_header && self.header.is_empty());
         loop {
             if !self.lines.read(&mut self.line)? {
@@ -193,6 +220,8 @@ impl CsvFile {
             self.blank_lines += 1;
         }
         self.first_line = self.lines.number;
+        self.bounds.clear();
+        self.note_bound(0);
         let (first, mut offset) = (to.cell_ends.len(), 0);
         while offset <= self.line.len() {
             if self.dialect.quoting && self.line.get(offset) == Some(&b'"') {
@@ -204,11 +233,19 @@ impl CsvFile {
             // One cell beyond the limit stands for all further ones.
             to.cell_ends.truncate(first + MAX_COLUMNS);
             to.cell_ends.push(to.bytes.len() as u32);
+            self.note_bound(offset + length);
             offset += length + 1;
         }
         to.records.push((first, to.cell_ends.len() - first));
         self.lines.end_row();
         Ok(true)
+    }
+
+    fn note_bound(&mut self, offset: usize) {
+        if let Some(start) = self.lines.offset_in_copy(&self.line) {
+            self.bounds.truncate(MAX_COLUMNS + 1);
+            self.bounds.push((start + offset) as u32);
+        }
     }
 
     /// Reads up to the closing quotation mark, which may be in a later line, and returns the offset after it.

@@ -1,15 +1,39 @@
 //! A parser of JSON that keeps all digits of numbers and repeated names, and takes the `NaN` and `Infinity` that Python writes.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use crate::value::Value;
 
 const MAX_DEPTH: usize = 128;
 
 /// Returns `None` for what is not one value.
-pub(super) fn parse(bytes: &[u8]) -> Option<Value<'_>> {
+pub(crate) fn parse(bytes: &[u8]) -> Option<Value<'_>> {
     let mut parser = Parser { rest: str::from_utf8(bytes).ok()? };
     parser.value(0).filter(|_| parser.rest.trim_ascii_start().is_empty())
+}
+
+/// A name and a value in an object.
+pub(crate) struct Member<'a> {
+    pub(crate) name: Cow<'a, str>,
+    pub(crate) value: Value<'a>,
+    /// Where it is written, from its name to the end of its value.
+    pub(crate) span: Range<usize>,
+    pub(crate) value_start: usize,
+}
+
+/// Returns `None` for what is not one object.
+pub(crate) fn parse_members<'a>(bytes: &'a [u8]) -> Option<Vec<Member<'a>>> {
+    let mut parser = Parser { rest: str::from_utf8(bytes).ok()?.trim_ascii_start().strip_prefix('{')? };
+    let next_offset = |parser: &Parser| bytes.len() - parser.rest.trim_ascii_start().len();
+    let member = |parser: &mut Parser<'a>| {
+        let start = next_offset(parser);
+        let name = parser.string().filter(|_| parser.eat(':'))?;
+        let value_start = next_offset(parser);
+        let value = parser.value(1)?;
+        Some(Member { name, value, span: start..bytes.len() - parser.rest.len(), value_start })
+    };
+    parser.items('}', member).filter(|_| parser.rest.trim_ascii_start().is_empty())
 }
 
 struct Parser<'a> {

@@ -17,8 +17,8 @@ const OTHER_VALUES: &str = "(value)";
 const INVALID_LINES: &str = "(not JSON)";
 
 pub(super) struct JsonFile {
-    lines: Lines,
-    sample: Text,
+    pub(super) lines: Lines,
+    pub(super) sample: Text,
     blank_lines: u64,
 }
 
@@ -107,7 +107,7 @@ impl JsonFile {
     }
 
     /// Reads the next line that is not blank.
-    fn read(&mut self, line: &mut Vec<u8>) -> Result<bool> {
+    pub(super) fn read(&mut self, line: &mut Vec<u8>) -> Result<bool> {
         while self.lines.read(line)? {
             self.lines.end_row();
             if !line.trim_ascii().is_empty() {

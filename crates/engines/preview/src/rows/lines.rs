@@ -66,7 +66,11 @@ pub(super) struct Lines {
     /// `None` for UTF-8, whose bytes are kept even if they are malformed.
     transcoder: Option<Transcoder>,
     /// The lines that are not UTF-8.
-    malformed: Findings,
+    pub(super) malformed: Findings,
+    /// The number of lines that are UTF-8, and not only ASCII.
+    pub(super) multibyte_lines: u64,
+    /// If it is set, each line is appended to it with its end.
+    pub(super) copy: Option<Vec<u8>>,
     text: Vec<u8>,
     offset: usize,
     /// The number of the last line that was read, and the bytes up to its end.
@@ -85,6 +89,8 @@ impl Lines {
             chunks,
             transcoder: (encoding != UTF_8).then(|| Transcoder::new(encoding)),
             malformed: Findings::default(),
+            multibyte_lines: 0,
+            copy: None,
             text: Vec::new(),
             offset: 0,
             number: 0,
@@ -118,10 +124,38 @@ impl Lines {
         if length > 0 {
             (self.end, self.number, self.bytes) = (end, self.number + 1, self.bytes + length);
         }
-        if str::from_utf8(line).is_err() {
-            self.malformed.add(self.number);
+        if !line.is_ascii() {
+            match str::from_utf8(line) {
+                Ok(_) => self.multibyte_lines += 1,
+                Err(_) => self.malformed.add(self.number),
+            }
+        }
+        if let Some(copy) = &mut self.copy {
+            if copy.len() > 2 * MAX_ROW_BYTES {
+                let limit = MAX_ROW_BYTES >> 20;
+                return Err(format!(
+                    "a row or the blank lines before line {} exceed {limit} MiB",
+                    self.number
+                ));
+            }
+            copy.extend_from_slice(line);
+            copy.extend_from_slice(end.as_bytes());
         }
         Ok(length > 0)
+    }
+
+    /// Returns the offset in the copy of the last line that was read.
+    pub(super) fn offset_in_copy(&self, line: &[u8]) -> Option<usize> {
+        Some(self.copy.as_ref()?.len() - self.end.len() - line.len())
+    }
+
+    /// Returns the encoding of a text that is not UTF-8, if some of its bytes were invalid.
+    pub(super) fn violated_encoding(&self) -> Option<&'static Encoding> {
+        self.transcoder.as_ref().filter(|transcoder| transcoder.is_malformed).map(Transcoder::encoding)
+    }
+
+    pub(super) fn compression(&self) -> Option<Compression> {
+        self.chunks.compression
     }
 
     /// Notes that a row ends with the last line.
@@ -142,8 +176,7 @@ impl Lines {
         let effect = format!("They are taken as they are, and shown like \\xe9. {way_out}");
         self.malformed.report(file, "bytes that are not UTF-8", &effect, &mut survey.warnings);
         // In these encodings, an invalid byte cannot be told from the text that stands for it.
-        if let Some(transcoder) = self.transcoder.as_ref().filter(|transcoder| transcoder.is_malformed) {
-            let encoding = transcoder.encoding().name();
+        if let Some(encoding) = self.violated_encoding().map(Encoding::name) {
             survey.gaps.add(&format!(
                 "'{file}' has bytes that are not {encoding}, which are read as texts like \\xe9. {way_out}"
             ));

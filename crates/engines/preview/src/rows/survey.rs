@@ -116,7 +116,7 @@ pub(crate) fn distinct_names<'a>(names: impl Iterator<Item = Cow<'a, str>>) -> V
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) count: u64,
-    first_line: u64,
+    pub(super) first_line: u64,
 }
 
 impl Findings {

@@ -67,7 +67,7 @@ impl Hasher {
     }
 
     /// No schema tells the types within a VARIANT, so each value has its own, and a null differs from a missing field.
-    fn variant(&self, content: &Value) -> u128 {
+    pub(crate) fn variant(&self, content: &Value) -> u128 {
         let typed = |kind: u128| self.sequence(Domain::Variant, [kind, self.hash(content)].into_iter());
         match content {
             Value::Null => typed(0),

@@ -112,7 +112,7 @@ impl Decoders {
         let slots = match job {
             Job::Page(_) | Job::Pdf(_) | Job::Records { .. } => &self.pages,
             Job::Diff(_) if limits.seconds <= SHORT_SECONDS => &self.short_diffs,
-            Job::Diff(_) => &self.long_diffs,
+            Job::Diff(_) | Job::Merge(_) => &self.long_diffs,
         };
         let _files = budget().streams.reserve(blobs.inputs.len() as u64 * FILE_MEMORY).await?;
         let _slot = timeout_at(limits.deadline(), slots.take(Tenant::current(), 1)).await.map_err(|_| {
@@ -156,7 +156,7 @@ async fn converse(
             }
             FromDecoder::Progress(progress) => status.lock().progress = progress,
             FromDecoder::Schema(_) | FromDecoder::Partial(_) => status.lock().result = Some(message),
-            FromDecoder::Page(_) | FromDecoder::Diff(_) | FromDecoder::Pdf(_) => {
+            FromDecoder::Page(_) | FromDecoder::Diff(_) | FromDecoder::Merge(_) | FromDecoder::Pdf(_) => {
                 status.lock().result = Some(message);
                 return Ok(None);
             }
