@@ -52,12 +52,12 @@ def answer_in(diff: dict[str, Any]) -> list[float]:
     return answer
 
 
-def peak_bytes(server: Server) -> int:
-    """Returns the sum of the peaks of resident memory of a server and of its running children."""
+def peak_bytes(pid: int) -> int:
+    """Returns the sum of the peaks of resident memory of a process and of its running children."""
     total = 0
     for file in Path("/proc").glob("[0-9]*/status"):
         with suppress(OSError):
-            if re.search(rf"^P?Pid:\s+{server.child.pid}$", status := file.read_text(), re.MULTILINE):
+            if re.search(rf"^P?Pid:\s+{pid}$", status := file.read_text(), re.MULTILINE):
                 total += sum(int(kib) << 10 for kib in re.findall(r"VmHWM:\s+(\d+)", status))
     return total
 
@@ -76,7 +76,7 @@ def memory_of_diff(cluster: Cluster, server: Server, key: Key) -> int:
     with ThreadPoolExecutor(1) as pool:
         diff, peak = pool.submit(by_braid, cluster, server, key), 0
         while wait([diff], timeout=0.01).not_done:
-            peak = max(peak, peak_bytes(server))
+            peak = max(peak, peak_bytes(server.child.pid))
         diff.result()
     return peak
 
