@@ -77,6 +77,8 @@ pub(crate) const DEFINED_IN_TYPES: &[&str] = &[
     "RecentGarbage",
     "RefsProgress",
     "RepositoryOptions",
+    "RowConflict",
+    "RowConflicts",
     "Webhook",
     "WebhookStatus",
 ];
@@ -131,7 +133,6 @@ pub(crate) const DEFAULT: &[&str] = &[
     "RepositoryMetadata",
     "RepositorySpace",
     "RowChoice",
-    "RowConflicts",
     "RowDiff",
     "RowDiffProgress",
     "SpaceAmount",

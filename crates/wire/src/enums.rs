@@ -1,6 +1,6 @@
 //! The enums of the contract. A number that is not listed is refused.
 
-use braid_types::{DiffMode, Error, GcState, RefKind, RenameMode, SearchOrder};
+use braid_types::{DiffMode, Error, GcState, RefKind, RenameMode, RowConflictKind, SearchOrder};
 
 use crate::field::{Field, enumeration, unknown_value};
 use crate::proto;
@@ -43,19 +43,6 @@ pub enum MergeSide {
 }
 
 enumeration!(MergeSide = MergeSide { Destination => Destination, Source => Source });
-
-/// The kind of a conflict within a file whose rows are merged.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum RowConflictKind {
-    /// Both sides gave a cell different values.
-    Cell,
-    /// One side deleted a row that the other edited.
-    DeletedRow,
-    /// One side deleted a column that the other edited.
-    DeletedColumn,
-    /// Several rows of one version have the key.
-    RepeatedKey,
-}
 
 enumeration!(RowConflictKind = RowConflictKind {
     Cell => Cell,

@@ -50,7 +50,8 @@ mod tests;
 pub use apply::*;
 pub use braid_retry::Retries;
 pub use braid_types::{
-    DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope, RetryPolicy,
+    DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope, RetryPolicy, RowConflict,
+    RowConflictKind, RowConflicts,
 };
 pub use cloud_event::*;
 pub use commit::*;

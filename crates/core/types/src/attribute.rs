@@ -143,20 +143,28 @@ pub fn merge_attributes(
     left: &BTreeMap<String, String>,
     right: &BTreeMap<String, String>,
 ) -> Option<BTreeMap<String, String>> {
+    let (merged, has_conflict) = merge_attributes_preferring_left(base, left, right);
+    (!has_conflict).then_some(merged)
+}
+
+/// Like [`merge_attributes`], but `left` wins an attribute that both sides changed. Also returns whether there was one.
+pub fn merge_attributes_preferring_left(
+    base: &BTreeMap<String, String>,
+    left: &BTreeMap<String, String>,
+    right: &BTreeMap<String, String>,
+) -> (BTreeMap<String, String>, bool) {
     let mut by_name: BTreeMap<_, [Vec<_>; 3]> = BTreeMap::new();
     for (side, metadata) in [base, left, right].into_iter().enumerate() {
         for (key, value) in metadata {
             by_name.entry(name_and_type(key).0).or_default()[side].push((key.clone(), value.clone()));
         }
     }
-    let mut merged = BTreeMap::new();
+    let (mut merged, mut has_conflict) = (BTreeMap::new(), false);
     for [base, left, right] in by_name.into_values() {
-        if left != base && right != base && left != right {
-            return None;
-        }
+        has_conflict |= left != base && right != base && left != right;
         merged.extend(if left == base { right } else { left });
     }
-    Some(merged)
+    (merged, has_conflict)
 }
 
 #[cfg(test)]

@@ -40,6 +40,7 @@ pub mod relay;
 mod repository_options;
 mod reset;
 mod retry_policy;
+mod row_conflict;
 mod row_keys;
 mod search_order;
 pub mod second_read;
@@ -55,7 +56,10 @@ pub mod upload_urls;
 mod url;
 pub mod xid;
 
-pub use attribute::{Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX, merge_attributes};
+pub use attribute::{
+    Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX, merge_attributes,
+    merge_attributes_preferring_left,
+};
 pub use clock::{Clock, ManualClock, SystemClock};
 pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, MOVES_KEY, ROW_KEYS_KEY, TABLES_KEY};
 pub use data_format::DataFormat;
@@ -85,6 +89,7 @@ pub use reference::{Modifier, RefExpression, RefKind, View};
 pub use repository_options::RepositoryOptions;
 pub use reset::ResetScope;
 pub use retry_policy::RetryPolicy;
+pub use row_conflict::{RowConflict, RowConflictKind, RowConflicts};
 pub use row_keys::{RowKey, RowKeys};
 pub use search_order::SearchOrder;
 pub use shell_word::ShellWord;
