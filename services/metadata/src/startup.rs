@@ -86,11 +86,15 @@ impl Metadata {
         ));
         let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.random));
         let admission = Admission::new(settings.load, build_probe(Arc::clone(&parts.kv)));
-        let tables =
-            Arc::new(TableFiles::new(namespaces.clone(), Arc::clone(&clock), Arc::clone(&parts.random)));
         let issuers = Issuers::new(&settings.issuers, &clock)?;
         let service = Arc::new_cyclic(|service| {
             let checks = Arc::new(Checks::new(service.clone(), settings.hooks.clone()));
+            let tables = Arc::new(TableFiles::new(
+                service.clone(),
+                namespaces.clone(),
+                Arc::clone(&clock),
+                Arc::clone(&parts.random),
+            ));
             let components = Components {
                 checkers: Some(checks.clone()),
                 kv: parts.kv,

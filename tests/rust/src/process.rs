@@ -27,6 +27,7 @@ mod hook_files;
 mod kills;
 mod lifecycle;
 mod load;
+mod merged_files;
 mod metrics;
 mod open_routes;
 mod overload;

@@ -47,6 +47,7 @@ use crate::ports::checker::{CheckSettings, Checker};
 use crate::ports::observer::Observer;
 use crate::ports::part_workers::PartWorkers;
 use crate::ports::peers::Peers;
+use crate::ports::row_merge::RowOutcome;
 use crate::ports::storage::{Folder, Storage};
 use crate::ports::table_store::TableStore;
 use crate::primary::namespace_lease::NamespaceLeases;
@@ -66,6 +67,9 @@ pub const FORMAT_VERSION: u32 = TreeFormat::LATEST;
 
 /// A repository, the hash of a ref and a path, and the generation of the object there.
 type ObjectKey = (RepositoryId, [u8; 32], u64);
+
+/// A repository, the two commits of a merge, and whether the caller may read all files at both.
+type PreviewKey = (RepositoryId, [CommitId; 2], bool);
 
 /// Changes to the base of a merge, by path.
 pub(crate) type BaseChanges = BTreeMap<Bytes, Option<Value>>;
@@ -289,7 +293,9 @@ pub struct Context {
     /// For each object, the last head at which its arrival was searched, and the result.
     pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
     /// What the first page of a three-dot diff has decided about the merge of two commits.
-    pub(crate) previews: Cache<(RepositoryId, [CommitId; 2]), Arc<BaseChanges>>,
+    pub(crate) previews: Cache<PreviewKey, Arc<BaseChanges>>,
+    /// The outcomes of merges of rows by the hash of all that decides them, each with the time at which its work began.
+    pub(crate) row_outcomes: Cache<[u8; 32], (Time, Arc<RowOutcome>)>,
     /// The ends of the feeds that readers in this process follow.
     pub tails: FeedTails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
@@ -344,6 +350,11 @@ impl Context {
                     changes.keys().fold(256, |sum, path| sum + 128 + path.len())
                 })
                 .time_to_idle(idle)
+                .lru()
+                .build(),
+            row_outcomes: CacheBuilder::new(budget().scale_cache(16 << 20))
+                .weigher(|_, (_, outcome): &(Time, Arc<RowOutcome>)| outcome.count_bytes())
+                .time_to_live(Duration::from_secs(3600))
                 .lru()
                 .build(),
             tails: FeedTails::default(),

@@ -108,6 +108,7 @@ pub use crate::ports::checker::{
     build_run_rows, list_run_keys,
 };
 pub use crate::ports::owner_file::{NamespaceOwner, OwnerFile};
+pub use crate::ports::row_merge::{BaseVersion, FileVersions, MergedRows, RowMerge, RowOutcome};
 pub use crate::ports::table_merge::{MergedTree, TableMerge};
 pub use crate::ports::table_store::{
     TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableOutcome, TableStore,

@@ -47,7 +47,7 @@ pub use guards::refs::{RefSelection, find_ref_with_commit, get_branch_origin};
 pub use jobs::tasks::release_leases;
 pub use model::branch_address::{BranchAddress, is_transaction};
 pub use model::branch_expiry::{BranchExpiry, BranchExpiryRule};
-pub use model::choices::Choices;
+pub use model::choices::{Choices, RowChoice};
 pub use model::commit_text::CommitText;
 pub use model::creator::{Creator, UserId};
 pub use model::expected::{ChangeDigest, ExpectedBranchState};

@@ -9,6 +9,7 @@ pub(crate) mod owner_file;
 pub(crate) mod part_workers;
 pub(crate) mod peers;
 pub(crate) mod repository_access;
+pub(crate) mod row_merge;
 pub(crate) mod storage;
 pub(crate) mod table_merge;
 pub(crate) mod table_store;

@@ -11,6 +11,7 @@ pub mod commit_trees;
 pub mod copied_stores;
 pub mod crash;
 pub mod deltas;
+pub mod denial;
 pub mod durability;
 pub mod fences;
 pub mod groups;

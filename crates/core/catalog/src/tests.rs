@@ -44,6 +44,7 @@ mod request_times;
 mod requests;
 mod rolled;
 mod round_trips;
+mod row_merges;
 mod search;
 mod settings;
 mod shared_paths;

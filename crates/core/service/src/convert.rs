@@ -8,7 +8,7 @@ use braid_catalog::{
     BranchInfo, Choices, CommitRequest, CommitText, DiffCursorItem, DiffQuery, DiffRequest, Differences,
     DifferingPath, ListingView, MergeConflict, MergeRequest, NameFilter, Object, Page, PageRequest,
     PickRequest, PromoteRequest, RepositoryRecord, RepositoryState, RequestContext, RetentionRules,
-    RollbackRequest, SetAction, SetMember, StoredChange, StoredListings, TagInfo,
+    RollbackRequest, RowChoice, SetAction, SetMember, StoredChange, StoredListings, TagInfo,
 };
 use braid_policy::{PathFilter, PathScan};
 use braid_tree::{DifferenceKind, EntryView, Side as MergeSide, Strategy, Usage};
@@ -88,14 +88,18 @@ pub fn strategy(strategy: wire::MergeStrategy) -> Strategy {
 
 /// Converts the resolutions of conflicts.
 pub fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
-    let choice = |choice: wire::ConflictChoice| {
-        let side = match choice.side {
+    let (mut paths, mut rows) = (Vec::new(), Vec::new());
+    for wire::ConflictChoice { pattern, side, row } in choices {
+        let side = match side {
             wire::MergeSide::Destination => MergeSide::Dest,
             wire::MergeSide::Source => MergeSide::Source,
         };
-        (choice.pattern, side)
-    };
-    Choices::new(choices.into_iter().map(choice).collect())
+        match row {
+            Some(wire::RowChoice { key, column }) => rows.push(RowChoice { pattern, key, column, side }),
+            None => paths.push((pattern, side)),
+        }
+    }
+    Choices::new(paths).with_rows(rows)
 }
 
 /// Builds the query of a diff.
@@ -138,6 +142,7 @@ pub(crate) fn conflict(conflict: MergeConflict, erased: &ErasedData) -> wire::Me
         base: conflict.base.map(object),
         source: conflict.source.map(object),
         destination: conflict.destination.map(object),
+        rows: conflict.rows,
     }
 }
 

@@ -62,6 +62,7 @@ pub use crate::storage::refs_manifest::manifest_uri;
 pub use crate::storage::store_error::store_error;
 pub use crate::uploads::apply::apply_all_files;
 pub use crate::uploads::caches::{EmptyObjects, EtagProbes};
+pub use crate::uploads::derived::write_derived_object;
 pub use crate::uploads::handlers::discard_unless_staged;
 pub use crate::uploads::intent::{IntentSigner, compute_mac};
 pub use crate::uploads::markers::create_marker;

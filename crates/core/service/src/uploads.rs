@@ -20,6 +20,7 @@ pub(crate) mod apply;
 pub(crate) mod caches;
 pub(crate) mod copies;
 pub(crate) mod dated;
+pub(crate) mod derived;
 pub(crate) mod direct;
 mod erased;
 pub(crate) mod foreign_links;

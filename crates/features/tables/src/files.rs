@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use braid_cache::{StoredData, VerifiedBytes};
 use braid_decoders::CheckpointReader;
@@ -28,6 +28,8 @@ use crate::named_files::NameCaches;
 
 /// The files of all tables.
 pub struct TableFiles {
+    /// For merges of rows, which need its decoders.
+    pub(super) service: Weak<Service>,
     pub(super) namespaces: Arc<Namespaces>,
     addresses: AddressGenerator,
     clock: Arc<dyn Clock>,
@@ -73,7 +75,12 @@ impl TableFiles {
     }
 
     /// Creates the reader and writer of tables' files, with empty caches that are sized by the memory budget.
-    pub fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
+    pub fn new(
+        service: Weak<Service>,
+        namespaces: Arc<Namespaces>,
+        clock: Arc<dyn Clock>,
+        random: Arc<dyn Random>,
+    ) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
         let bytes = budget().cache_bytes(CacheKind::TableFiles);
         let cached = CacheBuilder::new(bytes - bytes / 3 - bytes / 16 - bytes / 32).weigher(weight).build();
@@ -81,7 +88,7 @@ impl TableFiles {
         let sizes = CacheBuilder::new(bytes / 32).weigher(|uri: &String, _: &Size| uri.len() + 128).build();
         let checkpoints = CheckpointReader::new(namespaces.decoders.clone(), bytes / 16);
         let addresses = AddressGenerator::new(Arc::clone(&random));
-        Self { namespaces, addresses, clock, random, cached, names, checkpoints, sizes }
+        Self { service, namespaces, addresses, clock, random, cached, names, checkpoints, sizes }
     }
 
     pub(crate) fn stamp(&self) -> Stamp {

@@ -1,4 +1,4 @@
-//! Tables: the Iceberg catalog, keys for the files of its tables, and previews and diffs of rows.
+//! Tables: the Iceberg catalog, keys for the files of its tables, and previews, diffs and merges of rows.
 //!
 //! A table or a view is one entry, whose address is its current metadata file. All its files are in one *folder* of the storage
 //! namespace, whichever branch wrote them, and never change.

@@ -5,10 +5,11 @@
 use braid_boxed::boxed;
 use braid_catalog::Folder;
 use braid_catalog::extend::{
-    CommitFiles, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome, TableStore,
+    CommitFiles, RowMerge, RowOutcome, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome,
+    TableStore,
 };
 use braid_objects::{ObjectError, PutOptions};
-use braid_service::extend::{DataLocation, may_block, store_error};
+use braid_service::extend::{DataLocation, build_shutdown_error, may_block, store_error};
 use braid_tables::delta::table_name;
 use braid_tables::iceberg::{self, Metadata};
 use braid_tables::{Kind, Stamp, is_in_files, is_out_of_memory};
@@ -20,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::files::TableFiles;
 use crate::merging::Merging;
+use crate::rows::merge::{find_row_format, merge_file_rows};
 
 /// The list of garbage, beside the folders of tables, and its version.
 const GARBAGE: &str = "_braid/tables/garbage.json";
@@ -87,6 +89,15 @@ impl TableStore for TableFiles {
         may_block(Box::pin(Merging::new(self, merge).delta(directory)))
             .await
             .or_else(|error| refusal(table_name(directory), error).map(Some))
+    }
+
+    fn has_mergeable_rows(&self, path: &str, content_type: &str) -> bool {
+        find_row_format(path, content_type).is_some()
+    }
+
+    async fn merge_rows(&self, merge: &RowMerge) -> Result<RowOutcome> {
+        let service = self.service.upgrade().ok_or_else(build_shutdown_error)?;
+        merge_file_rows(&service, merge).await
     }
 
     async fn new_erased_need(

@@ -170,6 +170,23 @@ async fn each_object_counts_once_and_a_run_frees_what_waits_for_it() {
 }
 
 #[tokio::test]
+async fn a_merged_file_that_no_commit_takes_is_kept_as_long_as_an_upload() {
+    let (node, client) = Node::with_lake().await;
+    collect_now(&node, &client).await;
+    let service = Box::pin(metadata(&node.installation, Settings::default())).await.service();
+    let record = braid_catalog::get_repository(&service.catalog, &lake()).await.unwrap();
+    let rows = bytes::Bytes::from_static(b"id\n1\n").into();
+    braid_service::extend::write_derived_object(&service, &record, "a.csv", "text/csv", &[], rows)
+        .await
+        .unwrap();
+
+    node.installation.clock.advance(24 * HOUR);
+    assert_eq!(collect_now(&node, &client).await, SpaceAmount::default());
+    node.installation.clock.advance(2 * HOUR);
+    assert_eq!(collect_now(&node, &client).await, add_up([5]));
+}
+
+#[tokio::test]
 async fn data_that_is_elsewhere_or_kept_for_others_is_told_apart() {
     let (node, client) = Node::with_lake().await;
     let (main, pond, objects) = (main_branch(), repository("pond"), &node.installation.objects);

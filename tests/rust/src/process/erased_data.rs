@@ -5,6 +5,7 @@ mod copies;
 mod links;
 mod maintenance;
 mod reads;
+mod row_merges;
 
 use std::time::Duration;
 

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use braid_boxed::boxed;
-use braid_policy::{Coverage, PathFilter, PathScan, Rights, Verdict};
+use braid_policy::{Action, Coverage, PathFilter, PathScan, Rights, Verdict};
 use braid_tree::{Cursor, Diff, Record, TreeError, Wanted, prefix_end};
 use braid_types::{BranchName, Error, RepositoryName, Result};
 use bytes::Bytes;
@@ -58,6 +58,18 @@ impl PathLimits {
         let writable = self.writable.coverage(directory);
         if writable == self.removable.coverage(directory) { writable } else { Coverage::Some }
     }
+}
+
+/// Returns the paths whose content a caller may read at both of two refs.
+pub(crate) fn find_readable_paths(
+    guard: Option<&dyn ChangeGuard>,
+    repository: &RepositoryName,
+    refs: [&str; 2],
+) -> PathFilter {
+    let Some(guard) = guard else { return PathFilter::ALL };
+    let [one, other] =
+        refs.map(|name| guard.rights().paths(Action::ReadObject, repository.as_str(), name, ""));
+    one.and(&other)
 }
 
 /// Checks the changes of one branch, which come in order.

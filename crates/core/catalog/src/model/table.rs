@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{Code, Error, Result, TABLES_KEY};
+use braid_types::{Code, Error, PathPattern, ROW_KEYS_KEY, Result, RowKeys, TABLES_KEY};
 
 use super::unit::{directories_around, refuse_own_units};
 
@@ -45,7 +45,7 @@ pub(crate) fn literal_pattern(path: &str) -> String {
     if path.is_empty() {
         return "**".to_owned();
     }
-    path.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?")
+    PathPattern::escape(path)
 }
 
 /// Returns the tables whose log would be a directory around `path`, the outermost first.
@@ -57,8 +57,19 @@ pub fn list_possible_logs(path: &str) -> impl Iterator<Item = DeltaTable> {
 
 /// Checks what the metadata of a merge, a revert or a cherry-pick says about tables.
 pub(crate) fn check_table_options(metadata: &BTreeMap<String, String>) -> Result<()> {
-    asks_to_combine(metadata)?;
+    read_own_row_keys(metadata)?;
     refuse_own_units(metadata)
+}
+
+/// Returns the keys of rows in the metadata of a merge, a revert or a cherry-pick.
+pub(crate) fn read_own_row_keys(metadata: &BTreeMap<String, String>) -> Result<RowKeys> {
+    let keys = RowKeys::from_metadata(metadata)?;
+    if asks_to_combine(metadata)? == Some(false) && !keys.is_empty() {
+        let message =
+            "a key asks for rows to be merged, and `--tables refuse` forbids that: leave out one of them";
+        return Err(Error::new(Code::InvalidArgument, ROW_KEYS_KEY, message));
+    }
+    Ok(keys)
 }
 
 /// Returns whether metadata asks for appends to be combined; `None` if it does not say.
@@ -76,8 +87,6 @@ pub(crate) fn asks_to_combine(metadata: &BTreeMap<String, String>) -> Result<Opt
 
 #[cfg(test)]
 mod tests {
-    use braid_types::PathPattern;
-
     use super::*;
 
     #[test]

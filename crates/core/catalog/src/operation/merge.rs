@@ -10,6 +10,7 @@
 //! | dispute the paths that must conflict although the trees do not show it | [`disputes`] |
 //! | decide about units | [`units`] |
 //! | follow moves, if asked | [`followed_moves`] |
+//! | merge the rows of files, if asked | [`rows`] |
 //! | merge by path, and put the tables on top | [`apply`] |
 //! | report | [`conflicts`], [`warnings`], [`preview`] |
 
@@ -20,6 +21,7 @@ pub(crate) mod disputes;
 mod doubts;
 pub(crate) mod followed_moves;
 mod preview;
+pub(crate) mod rows;
 pub(crate) mod scan;
 pub(crate) mod sides;
 mod tables;
@@ -31,20 +33,24 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Conflicts, MergeResult, RangeStore, TreeId};
+use braid_tree::{Conflicts, MergeResult, RangeStore, Strategy, TreeId};
 use braid_types::Result;
 use bytes::Bytes;
+use tokio::sync::OnceCell;
 
+use self::conflicts::ConflictSummary;
 use self::disputes::erased_data::ErasedRecords;
 use self::disputes::taken_back::Carrier;
 use self::doubts::Doubts;
 use self::followed_moves::FollowedMoves;
+use self::rows::RowRequest;
 use self::scan::Findings;
 use self::sides::{Landing, MergeRules, MergeSite, Sides};
 use self::tables::TableDecisions;
 use crate::model::commit_text::{CommitText, EXPIRED_KEY};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase};
 use crate::ports::table_merge::{Trees, UnwrittenFiles};
+use crate::transaction::load::load_metadata;
 
 /// Carries out one merge.
 pub(crate) struct Merger<'a> {
@@ -55,6 +61,17 @@ pub(crate) struct Merger<'a> {
     ignores_expired: Option<bool>,
     erased: ErasedRecords,
     unwritten: UnwrittenFiles,
+    /// Without it, no rows are merged.
+    rows: Option<RowRequest>,
+    /// That of the repository, once a step has needed it.
+    metadata: OnceCell<BTreeMap<String, String>>,
+}
+
+/// The result of a merge.
+pub(crate) struct FinishedMerge {
+    pub(crate) tree: TreeId,
+    /// The files whose rows were merged by another key than the repository's, or with conflicts that the request decided.
+    pub(crate) decided_files: Vec<String>,
 }
 
 /// The decisions about one merge.
@@ -82,17 +99,22 @@ impl Merger<'_> {
         rules: MergeRules<'_>,
         landing: Landing<'_>,
         text: &mut CommitText,
-    ) -> Result<TreeId> {
-        let (decisions, trees) = self.decide(sides, base, rules, false).await?;
+    ) -> Result<FinishedMerge> {
+        let (mut decisions, trees) = self.decide(sides, base, rules, false).await?;
         decisions.tables.check(landing.branch, &landing.visible())?;
+        let rows = self.merge_rows(&mut decisions, trees, base, rules, Some(landing)).await?;
+        if rules.strategy != Strategy::Refuse && !rows.blocking.is_empty() {
+            return Err(ConflictSummary::of_blocking_files(&rows, landing).error(&decisions, base, landing));
+        }
         let choices = decisions.tables.outcomes.choices(rules.choices)?;
         let tree = match self.merge_by_path(trees, rules.strategy, &choices).await? {
             MergeResult::Merged(folded) => folded.tree,
             MergeResult::Conflicts(listed) => {
-                let summary = self.summarize(listed, trees, &choices, landing).await?;
+                let summary = self.summarize(listed, trees, &choices, &rows, landing).await?;
                 return Err(summary.error(&decisions, base, landing));
             }
         };
+        assert!(!rows.fails_anyway, "a conflict without a side ends the merge by path");
         decisions.followed.check_rights(landing)?;
         if rules.chooses() {
             self.check_choices(&decisions, trees, landing).await?;
@@ -100,7 +122,7 @@ impl Merger<'_> {
         let tree = self.apply(&decisions, trees, tree).await?;
         decisions.tables.outcomes.note(text);
         decisions.note_warnings(sides, base, text);
-        Ok(tree)
+        Ok(FinishedMerge { tree, decided_files: rows.decided_files })
     }
 
     /// Returns all that is decided before the trees are compared path by path, and the trees to compare, whose base has all
@@ -157,7 +179,24 @@ impl Merger<'_> {
 impl<'a> Merger<'a> {
     pub(crate) fn new(bases: BaseBuilder<'a>, is_trial: bool) -> Self {
         let erased = ErasedRecords::of(bases.context, bases.repository);
-        Self { bases, is_trial, ignores_expired: None, erased, unwritten: UnwrittenFiles::default() }
+        Self {
+            bases,
+            is_trial,
+            ignores_expired: None,
+            erased,
+            unwritten: UnwrittenFiles::default(),
+            rows: None,
+            metadata: OnceCell::new(),
+        }
+    }
+
+    /// Lets it merge the rows of the files for which the request or the repository asks.
+    pub(crate) fn with_rows(self, request: RowRequest) -> Self {
+        Self { rows: Some(request), ..self }
+    }
+
+    async fn load_repository_metadata(&self) -> Result<&BTreeMap<String, String>> {
+        self.metadata.get_or_try_init(|| load_metadata(self.bases.reads, self.bases.repository)).await
     }
 
     /// Makes it refuse a merge that needs the unknown changes of an expired commit, unless the merge's metadata says to ignore those.

@@ -163,6 +163,9 @@ pub struct ProposedChange {
     pub pull: Option<PullId>,
     /// Whether only one directory of the merged commit is taken.
     pub is_promotion: bool,
+    /// The files whose rows were merged by another key than the repository's, or with conflicts that the request decided. Only the
+    /// caller could know what they would be.
+    pub decided_files: Vec<String>,
 }
 
 /// The result of a change's checks.
@@ -264,6 +267,7 @@ impl ProposedChange {
             merged,
             pull,
             is_promotion: false,
+            decided_files: Vec::new(),
         }
     }
 

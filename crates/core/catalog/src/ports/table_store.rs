@@ -7,6 +7,7 @@ use braid_types::erasure::Tombstone;
 use braid_types::integrity::StorageHistory;
 use braid_types::{Entry, Result};
 
+use crate::ports::row_merge::{RowMerge, RowOutcome};
 use crate::ports::table_merge::TableMerge;
 use crate::view::commit_files::CommitFiles;
 
@@ -26,6 +27,12 @@ pub trait TableStore: Send + Sync + 'static {
 
     /// Merges the Delta table in `directory`; `None` if no side has one there.
     async fn merge_delta(&self, merge: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>>;
+
+    /// Returns whether a file is in a format whose rows can be merged. It reads nothing.
+    fn has_mergeable_rows(&self, path: &str, content_type: &str) -> bool;
+
+    /// Merges the rows of such a file. Dropping the future ends the work.
+    async fn merge_rows(&self, merge: &RowMerge) -> Result<RowOutcome>;
 
     /// Returns an erased file that a table needs in the second tree, and not in the first. `table` is the path of its entry in
     /// the Iceberg catalog, or the directory of a Delta table.

@@ -5,6 +5,7 @@ use braid_types::{CommitId, Entry, Result};
 use parking_lot::Mutex;
 
 use crate::ports::observer::{Observed, Observer};
+use crate::ports::row_merge::{RowMerge, RowOutcome};
 use crate::ports::table_merge::TableMerge;
 use crate::ports::table_store::{TableFile, TableGarbage, TableOutcome, TableStore};
 use crate::view::commit_files::CommitFiles;
@@ -44,6 +45,14 @@ impl TableStore for Recorder {
         _: [Option<Entry>; 3],
     ) -> Result<TableOutcome> {
         unreachable!("there is no Iceberg table")
+    }
+
+    fn has_mergeable_rows(&self, _: &str, _: &str) -> bool {
+        false
+    }
+
+    async fn merge_rows(&self, _: &RowMerge) -> Result<RowOutcome> {
+        unreachable!("no file has rows")
     }
 
     async fn new_erased_need(

@@ -7,7 +7,7 @@ use braid_wire::{
     self as wire, AuditRecord, AuditReport, BlameLine, CommitInfo, DiffItem, Download, DumpEvent,
     EncodedDiffItem, EncodedListItem, Event, FsckEvent, FsckReport, GcPlan, Group, Import, MergeConflict,
     MultipartUpload, Object, Policy, PrefixUsage, PullRequest, RepositoryDataProgress, RestoreEvent,
-    SearchHit, SubjectGrant, WarmDataProgress,
+    RowConflicts, SearchHit, SubjectGrant, WarmDataProgress,
 };
 
 /// Estimate of an item's size in a message, in bytes.
@@ -177,7 +177,19 @@ impl Weigh for PrefixUsage {
 
 impl Weigh for MergeConflict {
     fn weight(&self) -> usize {
-        self.path.as_bytes().len() + self.base.weight() + self.source.weight() + self.destination.weight()
+        let objects = self.base.weight() + self.source.weight() + self.destination.weight();
+        self.path.as_bytes().len() + objects + self.rows.weight()
+    }
+}
+
+impl Weigh for RowConflicts {
+    fn weight(&self) -> usize {
+        let in_conflicts = self.conflicts.iter().flat_map(|conflict| {
+            let values = [&conflict.column, &conflict.base, &conflict.destination, &conflict.source];
+            values.into_iter().flatten().chain(&conflict.key)
+        });
+        let texts = in_conflicts.chain(&self.key_columns).map(|text| 4 + text.len());
+        32 + self.reason.len() + 8 * self.conflicts.len() + texts.sum::<usize>()
     }
 }
 

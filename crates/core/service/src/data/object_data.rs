@@ -188,7 +188,7 @@ impl ObjectData {
     }
 
     /// Checks the data once before ranges of it become part of another object.
-    pub(super) async fn check_before_copies(&self) -> Result<(), DataError> {
+    pub(crate) async fn check_before_copies(&self) -> Result<(), DataError> {
         let Data::At(place) = self.data()? else { return Ok(()) };
         self.stored(place).check_before_copies().await
     }

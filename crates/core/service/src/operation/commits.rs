@@ -468,10 +468,16 @@ fn conflicts(
     let all =
         stream_items(found, async |mut found| Ok(found.next().await?.map(|conflict| (conflict, found))));
     let all = all.map_ok(move |conflict| convert::conflict(conflict, &namespaces.erased()));
-    all.try_filter_map(move |wire::MergeConflict { path, base, source, destination }| {
+    all.try_filter_map(move |wire::MergeConflict { path, base, source, destination, rows }| {
         let [base, source, destination] =
             [base, source, destination].map(|side| side.map(|object| visibility.shown(object)));
         let is_visible = visibility.visible.contains(path.as_str());
-        std::future::ready(Ok(is_visible.then_some(wire::MergeConflict { path, base, source, destination })))
+        std::future::ready(Ok(is_visible.then_some(wire::MergeConflict {
+            path,
+            base,
+            source,
+            destination,
+            rows,
+        })))
     })
 }

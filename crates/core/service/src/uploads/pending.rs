@@ -188,7 +188,7 @@ impl PendingUpload {
 
 /// Returns `source` with its size, which is final once it has been read. A store refuses a source that does not
 /// have its declared length.
-fn counted(source: Source) -> (Source, Arc<AtomicU64>) {
+pub(super) fn counted(source: Source) -> (Source, Arc<AtomicU64>) {
     if let Some(length) = source.length() {
         return (source, Arc::new(length.into()));
     }

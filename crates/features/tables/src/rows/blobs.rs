@@ -5,18 +5,19 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
+use braid_catalog::Object;
 use braid_objects::Stores;
 use braid_preview::{Blob, DataFile, Delete, Format, RowSet};
-use braid_service::ObjectData;
 use braid_service::extend::Namespaces;
-use braid_types::Result;
+use braid_service::{ObjectData, Service};
 use braid_types::erasure::DataRef;
 use braid_types::integrity::StorageHistory;
+use braid_types::{RepositoryName, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
 use super::side::{Deletion, Input, RowFile, Side};
-use crate::files::TableFiles;
+use crate::files::{TableFiles, get_table_files};
 
 /// The memory that describing one file takes.
 pub(super) const FILE_MEMORY: u64 = 1 << 10;
@@ -44,17 +45,38 @@ pub(super) struct Blobs {
     /// By content, because one delete file can apply to many data files.
     delete_ids: HashMap<String, Blob>,
     small: VecDeque<(usize, Bytes)>,
+    /// The files that are stored nowhere.
+    held: HashMap<usize, Bytes>,
 }
 
 impl Reader {
+    pub(super) async fn open(
+        service: &Service,
+        repository: &RepositoryName,
+        namespace: Arc<str>,
+    ) -> Result<Self> {
+        let history = service.storage_history(repository).await?;
+        Ok(Self {
+            stores: Arc::clone(&service.stores),
+            namespaces: Arc::clone(&service.namespaces),
+            tables: Arc::clone(get_table_files(service)),
+            namespace,
+            history,
+        })
+    }
+
+    pub(super) fn open_data(&self, object: Object) -> ObjectData {
+        let (stores, namespace) = (Arc::clone(&self.stores), Arc::clone(&self.namespace));
+        let object = braid_service::extend::object(object, &self.namespaces.erased());
+        ObjectData::new(stores, namespace, self.history, object, Bytes::new())
+    }
+
     #[boxed]
     async fn read(&self, input: &Input, range: Range<u64>) -> Result<Bytes> {
         let Some(object) = input.object.as_deref() else {
             return self.tables.fetch_range(&self.namespace, (&input.name, input.size), range).await;
         };
-        let (stores, namespace) = (Arc::clone(&self.stores), Arc::clone(&self.namespace));
-        let object = braid_service::extend::object(object.clone(), &self.namespaces.erased());
-        let data = ObjectData::new(stores, namespace, self.history, object, Bytes::new());
+        let data = self.open_data(object.clone());
         data.bytes(range).await.map_err(|error| error.about(&input.name))
     }
 
@@ -78,7 +100,13 @@ impl Reader {
 
 impl Blobs {
     pub(super) fn new(reader: Reader) -> Self {
-        Self { reader, inputs: Vec::new(), delete_ids: HashMap::new(), small: VecDeque::new() }
+        Self {
+            reader,
+            inputs: Vec::new(),
+            delete_ids: HashMap::new(),
+            small: VecDeque::new(),
+            held: HashMap::new(),
+        }
     }
 
     /// Adds the files of a side that can be read, and describes them for a decoder.
@@ -125,8 +153,29 @@ impl Blobs {
 
     pub(super) fn add(&mut self, input: &Input) -> Result<Blob, &'static str> {
         input.obstacle.map_or(Ok(()), Err)?;
-        self.inputs.push(input.clone());
-        Ok(Blob { id: self.inputs.len() - 1, name: input.name.clone(), size: input.size })
+        Ok(self.push(input.clone()))
+    }
+
+    pub(super) fn add_object(&mut self, object: Object) -> Blob {
+        self.push(Input::of(&Arc::new(object)))
+    }
+
+    /// Adds a file that is only in memory.
+    pub(super) fn add_bytes(&mut self, name: &str, bytes: Bytes) -> Blob {
+        let blob = self.push(Input {
+            name: name.to_owned(),
+            size: bytes.len() as u64,
+            object: None,
+            obstacle: None,
+        });
+        self.held.insert(blob.id, bytes);
+        blob
+    }
+
+    fn push(&mut self, input: Input) -> Blob {
+        let blob = Blob { id: self.inputs.len(), name: input.name.clone(), size: input.size };
+        self.inputs.push(input);
+        blob
     }
 
     /// Fails if one of the files was erased.
@@ -154,8 +203,9 @@ impl Blobs {
         if self.is_wanted(id) {
             self.read_ahead(id).await?;
         }
-        match self.small.iter().find(|(kept, _)| *kept == id) {
-            Some((_, file)) => Ok(Some(file.slice(start as usize..end as usize))),
+        let small = self.small.iter().find(|(kept, _)| *kept == id).map(|(_, file)| file);
+        match small.or(self.held.get(&id)) {
+            Some(file) => Ok(Some(file.slice(start as usize..end as usize))),
             None => self.reader.read(&self.inputs[id], start..end).await.map(Some),
         }
     }
@@ -163,6 +213,7 @@ impl Blobs {
     fn is_wanted(&self, id: usize) -> bool {
         self.inputs.get(id).is_some_and(|input| (1..=SMALL_BYTES).contains(&input.size))
             && self.small.iter().all(|(kept, _)| *kept != id)
+            && !self.held.contains_key(&id)
     }
 
     async fn read_ahead(&mut self, first: usize) -> Result<()> {

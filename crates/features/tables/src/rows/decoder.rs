@@ -6,6 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_checks::ChildMemory;
 use braid_decoders::{Decoder, DecoderPool, Ended};
+use braid_preview::api::MAX_MEMORY;
 use braid_preview::{FromDecoder, Job, Progress};
 use braid_resources::memory_budget::budget;
 use braid_resources::shares::{Capacity, Slot, Slots, Tenant};
@@ -15,16 +16,22 @@ use parking_lot::Mutex;
 use tokio::time::{Duration, Instant, timeout_at};
 
 use super::blobs::{Blobs, FILE_MEMORY};
+use super::merged_bytes::MergedBytes;
 use super::page::{PageCache, page_cache};
 
-/// Number of processes at once, beside the reserve, for pages, for short diffs and for long ones. No kind waits for another.
+/// Number of processes at once, beside the reserve, for pages, for short diffs, for short merges, and for long diffs and merges. No
+/// kind waits for another.
 const AT_ONCE: usize = 2;
 /// The longest time limit of a short diff.
 const SHORT_SECONDS: u32 = 30;
+/// The most data of a short merge. Those run in the queues of branches.
+const SHORT_MERGE_BYTES: u64 = 16 << 20;
 /// Number of folders and tables that are listed at once.
 const LISTINGS: usize = 4;
 /// A process that has lost its parent ends after its time limit on this many cores.
 const CORES: u64 = 8;
+/// The least memory that a decoder plans with.
+const LEAST_MEMORY: u64 = 16 << 20;
 
 /// What the requests for rows of one server share.
 pub struct Decoders {
@@ -32,6 +39,7 @@ pub struct Decoders {
     pages: Slots,
     short_diffs: Slots,
     long_diffs: Slots,
+    short_merges: Slots,
     listings: Slots,
     pub(super) known_pages: PageCache,
 }
@@ -51,6 +59,8 @@ pub(super) struct Status {
     pub(super) bytes_read: u64,
     /// The latest result, which is preliminary unless the job ended by itself.
     pub(super) result: Option<FromDecoder>,
+    /// Whether the process has ended without saying why. Its files may then be sound.
+    pub(super) has_broken_off: bool,
 }
 
 /// Why a job ended early.
@@ -83,6 +93,11 @@ impl Limits {
     }
 }
 
+/// Returns the memory that a diff or a merge plans with. Two long ones leave a third of the pool to previews, scripts and another user.
+pub(super) fn plan_decoder_memory() -> u64 {
+    (budget().scripts.usage().limit / 3).clamp(LEAST_MEMORY, MAX_MEMORY)
+}
+
 /// Returns the decoders of this process.
 pub(crate) fn get_decoders(service: &Service) -> &Arc<Decoders> {
     service.features.get()
@@ -91,9 +106,9 @@ pub(crate) fn get_decoders(service: &Service) -> &Arc<Decoders> {
 impl Decoders {
     /// Creates the shared state for jobs that take their decoders from `pool`.
     pub fn new(pool: DecoderPool) -> Self {
-        let [pages, short_diffs, long_diffs] = [Capacity::of_tasks(AT_ONCE); 3].map(Slots::new);
+        let [pages, short_diffs, long_diffs, short_merges] = [Capacity::of_tasks(AT_ONCE); 4].map(Slots::new);
         let listings = Slots::new(Capacity::of_tasks(LISTINGS));
-        Self { pool, pages, short_diffs, long_diffs, listings, known_pages: page_cache() }
+        Self { pool, pages, short_diffs, long_diffs, short_merges, listings, known_pages: page_cache() }
     }
 
     pub(super) async fn turn_to_list(&self) -> Slot {
@@ -109,8 +124,23 @@ impl Decoders {
         limits: Limits,
         status: &Mutex<Status>,
     ) -> Result<Option<Stop>> {
+        self.run_with_output(job, blobs, limits, status, None).await
+    }
+
+    /// Like [`run`](Self::run). `output` takes the file that a merge sends.
+    #[boxed]
+    pub(super) async fn run_with_output(
+        &self,
+        job: Job,
+        blobs: Blobs,
+        limits: Limits,
+        status: &Mutex<Status>,
+        output: Option<&mut MergedBytes>,
+    ) -> Result<Option<Stop>> {
+        let bytes = blobs.inputs.iter().map(|input| input.size).fold(0, u64::saturating_add);
         let slots = match job {
             Job::Page(_) | Job::Pdf(_) | Job::Records { .. } => &self.pages,
+            Job::Merge(_) if bytes <= SHORT_MERGE_BYTES => &self.short_merges,
             Job::Diff(_) if limits.seconds <= SHORT_SECONDS => &self.short_diffs,
             Job::Diff(_) | Job::Merge(_) => &self.long_diffs,
         };
@@ -125,7 +155,8 @@ impl Decoders {
         let _buffers = budget().downloads.reserve(blobs.buffer_bytes()).await?;
         let memory = ChildMemory::reserve().await?;
         let decoder = self.pool.start(job, u64::from(limits.seconds) * CORES, memory)?;
-        let ended = timeout_at(limits.deadline(), converse(decoder, blobs, limits.bytes, status)).await;
+        let ended =
+            timeout_at(limits.deadline(), converse(decoder, blobs, limits.bytes, status, output)).await;
         ended.unwrap_or(Ok(Some(Stop::Seconds(limits.seconds))))
     }
 }
@@ -136,6 +167,7 @@ async fn converse(
     mut blobs: Blobs,
     most_bytes: u64,
     status: &Mutex<Status>,
+    mut output: Option<&mut MergedBytes>,
 ) -> Result<Option<Stop>> {
     let (mut left, mut last_read) = (most_bytes, 0);
     loop {
@@ -161,9 +193,14 @@ async fn converse(
                 return Ok(None);
             }
             FromDecoder::Failed(cause) => return Ok(Some(Stop::Failed(cause))),
-            FromDecoder::Batch { .. } | FromDecoder::Done => break,
+            FromDecoder::Batch { bytes, .. } => match &mut output {
+                Some(output) => output.push(bytes.into()).await,
+                None => break,
+            },
+            FromDecoder::Done => break,
         }
     }
+    status.lock().has_broken_off = true;
     let file = blobs.inputs.get(last_read).map_or("a file".to_owned(), |input| format!("'{}'", input.name));
     Ok(Some(Stop::Failed(format!("decoding failed after a read of {file}, which may be damaged"))))
 }

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::ObjectLookup;
 use braid_catalog::extend::{DiffLookups, diff_lookups};
-use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, MAX_MEMORY, PASSES, complete};
+use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, PASSES, complete};
 use braid_preview::{DiffJob, FromDecoder, Job};
-use braid_resources::memory_budget::budget;
 use braid_resources::shares::Tenant;
 use braid_service::extend::{PathVisibility, TakenHead, may_block, warn_of_uncommitted};
 use braid_service::{Batches, Caller, Service};
@@ -19,7 +18,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::Instrument;
 
 use super::blobs::Blobs;
-use super::decoder::{Decoders, Limits, Status, Stop};
+use super::decoder::{Decoders, Limits, Status, Stop, plan_decoder_memory};
 use super::invalid;
 use super::plan::RowDiffPlan;
 use super::report::{fit, outline};
@@ -29,8 +28,6 @@ use crate::rows::source::open_row_source;
 
 const MAX_EXAMPLES: u64 = 1000;
 const MAX_SECONDS: u32 = 3600;
-/// The least memory that a decoder plans with.
-const LEAST_MEMORY: u64 = 16 << 20;
 /// Time between two reports of progress, which also tell a client that the server is alive.
 const REPORTED: Duration = Duration::from_millis(500);
 
@@ -100,8 +97,7 @@ impl RowComparison {
         let job = DiffJob {
             key,
             examples: examples as usize,
-            // Two long diffs leave a third of the pool to previews, scripts and the diff of another user.
-            memory_bytes: (budget().scripts.usage().limit / 3).clamp(LEAST_MEMORY, MAX_MEMORY),
+            memory_bytes: plan_decoder_memory(),
             max_passes: PASSES,
             seed: u64::from_be_bytes(service.random.bytes()),
             ..DiffJob::default()

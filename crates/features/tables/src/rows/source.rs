@@ -25,7 +25,6 @@ use super::folder::{above_partitions, plain_folder};
 use super::invalid;
 use super::side::{Input, Layout, Objects, RowFile, Side};
 use crate::contents::is_table;
-use crate::files::get_table_files;
 use crate::rows::decoder::get_decoders;
 use crate::rows::side::content_of;
 
@@ -66,13 +65,7 @@ pub(super) async fn open_row_source(
 ) -> Result<SideResolver> {
     let [visibility, everywhere] = [path.as_str(), ""]
         .map(|prefix| PathVisibility::new(&caller.principal.rights, repository, refs, prefix));
-    let reader = Reader {
-        stores: Arc::clone(&service.stores),
-        namespaces: Arc::clone(&service.namespaces),
-        tables: Arc::clone(get_table_files(service)),
-        namespace: lookup.namespace(),
-        history: service.storage_history(repository).await?,
-    };
+    let reader = Reader::open(service, repository, lookup.namespace()).await?;
     Ok(SideResolver {
         is_restricted: is_folder(path.as_str()) && !visibility.is_all(),
 

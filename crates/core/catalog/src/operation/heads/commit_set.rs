@@ -5,6 +5,8 @@
 //! transaction, called the cut. It commits only what precedes the cut, even if others seal more later, so
 //! changes staged atomically on several branches are also committed atomically.
 
+use std::sync::Arc;
+
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName, limits,
 };
@@ -16,6 +18,7 @@ use super::merge::MergeRequest;
 use super::queue::{BranchQueues, Step};
 use super::tags::NewTag;
 use crate::model::request_context::RequestContext;
+use crate::operation::merge::rows::work::run_in_rounds;
 use crate::scope::Scope;
 
 /// A member of a commit set.
@@ -67,20 +70,23 @@ impl BranchQueues {
         for step in &steps {
             step.update.check().map_err(|error| step.failed(error))?;
         }
-        let start = IdentityHasher::new().string("commit set").int64(members.len() as i64);
-        let identity = members.iter().fold(start, |hasher, member| hasher.bytes(&member.identity()));
-        self.update_set(scope, steps, identity, by).await
+        let attempt = |round| {
+            let start = IdentityHasher::new().string("commit set").int64(members.len() as i64);
+            let identity = members.iter().fold(start, |hasher, member| hasher.bytes(&member.identity()));
+            Box::pin(self.update_set(scope, steps.clone(), identity, by, round))
+        };
+        run_in_rounds(&self.context, scope, attempt).await
     }
 }
 
 impl SetMember {
     /// Converts the member with this index to a step.
     fn step(&self, number: usize) -> Step {
-        let update: Box<dyn HeadUpdate> = match self.action.clone() {
-            SetAction::Commit(commit) => Box::new(commit),
-            SetAction::Merge(merge) => Box::new(merge),
-            SetAction::HardReset { branch, to } => Box::new(HardReset { branch, to }),
-            SetAction::Tag { name, reference } => Box::new(NewTag { name, reference }),
+        let update: Arc<dyn HeadUpdate> = match self.action.clone() {
+            SetAction::Commit(commit) => Arc::new(commit),
+            SetAction::Merge(merge) => Arc::new(merge),
+            SetAction::HardReset { branch, to } => Arc::new(HardReset { branch, to }),
+            SetAction::Tag { name, reference } => Arc::new(NewTag { name, reference }),
         };
         let name = Some(format!("member {number} ({})", self.what()));
         Step { repository: self.repository.clone(), update, name }

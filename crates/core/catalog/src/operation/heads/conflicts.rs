@@ -16,6 +16,7 @@ use crate::model::choices::Choices;
 use crate::operation::history::merge_base::{MergeBase, create_base_builder};
 use crate::operation::merge::Merger;
 use crate::operation::merge::conflicts::MergeConflicts;
+use crate::operation::merge::rows::RowRequest;
 use crate::operation::merge::sides::{Direction, MergeRules};
 use crate::scope::Scope;
 use crate::transaction::load::{load_branch, load_repository};
@@ -90,7 +91,10 @@ async fn find_conflicts_of_refs(
     for side in refs {
         commits.push(resolve(context, scope, &snapshot, &repository, side).await?.committed(side)?.commit);
     }
-    let mut merger = Merger::new(create_base_builder(context, &snapshot, &repository).await?, true);
+    let names = refs.map(RefExpression::base);
+    let rows = RowRequest::new(metadata.unwrap_or(&BTreeMap::new()), scope.guard(), &repository.name, names)?;
+    let mut merger =
+        Merger::new(create_base_builder(context, &snapshot, &repository).await?, true).with_rows(rows);
     if let Some(metadata) = metadata {
         merger = merger.with_metadata(metadata);
     }
@@ -115,6 +119,8 @@ async fn find_pick_conflicts(
     let sides =
         sides(context, &snapshot, &repository, pick, picked.commit, (branch.head, destination), direction)
             .await?;
-    let merger = Merger::new(create_base_builder(context, &snapshot, &repository).await?, true);
+    let rows = pick.ask_for_rows(scope.guard(), &repository.name)?;
+    let merger =
+        Merger::new(create_base_builder(context, &snapshot, &repository).await?, true).with_rows(rows);
     merger.conflicts(sides, &MergeBase::default(), pick.rules()?).await
 }

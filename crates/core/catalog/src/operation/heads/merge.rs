@@ -18,12 +18,14 @@ use crate::guards::gc::refuse_expired;
 use crate::guards::resolution::{resolve, resolve_source};
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, LINKS_KEY};
+use crate::model::restriction::ChangeGuard;
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
-use crate::operation::merge::Merger;
 use crate::operation::merge::followed_moves::asks_to_follow_moves;
+use crate::operation::merge::rows::RowRequest;
 use crate::operation::merge::sides::{MergeRules, Sides};
 use crate::operation::merge::warnings::Warnings;
+use crate::operation::merge::{FinishedMerge, Merger};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::scope::SystemScope;
@@ -126,13 +128,15 @@ impl HeadUpdate for MergeRequest {
         };
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
-        let merger = plan.merger(step.repository).await?.with_metadata(&self.text.metadata);
+        let rows = self.ask_for_rows(step.guard, &step.repository.name)?.in_round(&plan.row_round);
+        let merger = plan.merger(step.repository).await?.with_metadata(&self.text.metadata).with_rows(rows);
         let base = merger.base(fork).await?;
         let sides =
             Sides::over(&base, [branch.head, source], [branch.base, repaired.unwrap_or(merged.metarange)]);
         let mut text = self.commit_text();
         let landing = step.landing(&self.destination);
-        let tree = merger.merge(sides, &base, self.rules()?, landing, &mut text).await?;
+        let FinishedMerge { tree, decided_files } =
+            merger.merge(sides, &base, self.rules()?, landing, &mut text).await?;
         plan.await_uploads_of(&merger).await;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
@@ -160,6 +164,7 @@ impl HeadUpdate for MergeRequest {
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
         let logged = plan.log.last_mut().expect("the commit was planned");
         logged.merged = Some(source);
+        logged.decided_files = decided_files;
         if self.squash {
             logged.what.squashed = Some(self.source.text().to_owned());
         }
@@ -192,12 +197,16 @@ impl PublishPlan<'_> {
         branch: &BranchName,
         sides: Sides,
         rules: MergeRules<'_>,
+        rows: Option<RowRequest>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
-        let merger = self.merger(step.repository).await?;
-        let tree = merger.merge(sides, &MergeBase::default(), rules, step.landing(branch), text).await?;
+        let mut merger = self.merger(step.repository).await?;
+        if let Some(rows) = rows {
+            merger = merger.with_rows(rows.in_round(&self.row_round));
+        }
+        let merged = merger.merge(sides, &MergeBase::default(), rules, step.landing(branch), text).await?;
         self.await_uploads_of(&merger).await;
-        Ok(tree)
+        Ok(merged.tree)
     }
 
     /// The files of a large merge count as its memory until they are uploaded.
@@ -216,6 +225,19 @@ impl MergeRequest {
             combines: asks_to_combine(&self.text.metadata)?,
             follows_moves: asks_to_follow_moves(&self.text.metadata)?,
         })
+    }
+
+    pub(crate) fn ask_for_rows(
+        &self,
+        guard: Option<&dyn ChangeGuard>,
+        repository: &RepositoryName,
+    ) -> Result<RowRequest> {
+        RowRequest::new(
+            &self.text.metadata,
+            guard,
+            repository,
+            [self.destination.as_str(), self.source.base()],
+        )
     }
 
     /// Returns the text of the merge commit, which also names the strategy.

@@ -18,8 +18,10 @@ use crate::guards::gc::{load_live_tree, refuse_expired};
 use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
+use crate::model::restriction::ChangeGuard;
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::merge::followed_moves::asks_to_follow_moves;
+use crate::operation::merge::rows::RowRequest;
 use crate::operation::merge::sides::{Direction, MergeRules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
@@ -129,7 +131,8 @@ impl HeadUpdate for Pick {
             sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
         }
         let mut text = pick.commit_text(picked, &commit, direction);
-        let tree = plan.merge_trees(step, &pick.branch, sides, pick.rules()?, &mut text).await?;
+        let rows = pick.ask_for_rows(step.guard, &step.repository.name)?;
+        let tree = plan.merge_trees(step, &pick.branch, sides, pick.rules()?, Some(rows), &mut text).await?;
         if tree == destination && !pick.allow_empty {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);
             return Err(Error::new(Code::NothingToCommit, pick.commit.text(), message));
@@ -214,6 +217,14 @@ impl PickRequest {
             combines: asks_to_combine(&self.text.metadata)?,
             follows_moves: asks_to_follow_moves(&self.text.metadata)?,
         })
+    }
+
+    pub(crate) fn ask_for_rows(
+        &self,
+        guard: Option<&dyn ChangeGuard>,
+        repository: &RepositoryName,
+    ) -> Result<RowRequest> {
+        RowRequest::new(&self.text.metadata, guard, repository, [self.branch.as_str(), self.commit.base()])
     }
 
     /// Returns the text of the new commit. A cherry-pick also gets the metadata of the picked commit, and

@@ -28,6 +28,7 @@ use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::Cut;
+use crate::operation::merge::rows::work::RowRound;
 use crate::ports::checker::{ChangeKind, Reviews, Rows};
 use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -55,6 +56,8 @@ pub struct PublishPlan<'a> {
     pub(super) uploads: TreeUploads,
     /// The job that the step which failed last must wait for.
     pub(super) job: Option<AwaitedJob>,
+    /// Where the request that is being planned leaves long merges of rows.
+    pub(super) row_round: RowRound,
     /// Updates by branch key, which is also the lock order.
     pub(crate) updates: BTreeMap<Bytes, BranchUpdate>,
     /// Commits that the steps created, with their keys.
@@ -131,6 +134,8 @@ pub(crate) struct PlannedMove {
     pub(crate) what: RefMove,
     /// The commit that was merged.
     pub(crate) merged: Option<CommitId>,
+    /// As [`ProposedChange::decided_files`](crate::ports::checker::ProposedChange::decided_files).
+    pub(crate) decided_files: Vec<String>,
 }
 
 /// The request and the repository of a step.
@@ -168,6 +173,7 @@ impl<'a> PublishPlan<'a> {
             deferred_seal: None,
             uploads: uploads.clone(),
             job: None,
+            row_round: RowRound::default(),
             updates,
             commits,
             tags: Vec::new(),
@@ -380,6 +386,7 @@ impl<'a> PublishPlan<'a> {
             action: step.kind.into(),
             what,
             merged: None,
+            decided_files: Vec::new(),
         });
     }
 
@@ -394,6 +401,7 @@ impl<'a> PublishPlan<'a> {
             action: step.kind.into(),
             what,
             merged: None,
+            decided_files: Vec::new(),
         });
         self.tags.push(PlannedTag { repository, name, commit });
     }

@@ -101,7 +101,7 @@ impl HeadUpdate for PromoteRequest {
             follows_moves: false,
         };
         let mut text = self.commit_text(source);
-        let tree = plan.merge_trees(step, &self.destination, sides, rules, &mut text).await?;
+        let tree = plan.merge_trees(step, &self.destination, sides, rules, None, &mut text).await?;
         if !self.allow_empty && !plan.differs(repository, branch.base, tree).await? {
             let message = format!(
                 "branch '{}' already has '{}' as '{}' has it",

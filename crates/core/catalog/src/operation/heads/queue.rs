@@ -12,7 +12,8 @@
 //! that cannot be planned fails alone and leaves the batch. A set is a batch of its own and is published
 //! atomically. A cancelled request leaves the queue, unless its batch is already being published.
 //!
-//! A request that has checks leaves the queue, and is published by the branch's [check stage](checking).
+//! A request that has checks leaves the queue, and is published by the branch's [check stage](checking). One that has many rows
+//! to merge [leaves it for that time](crate::operation::merge::rows::work).
 //!
 //! The queue only keeps the requests of one process from invalidating each other's work, and an
 //! [owner](crate::operation::forwarding) those of several.
@@ -33,23 +34,25 @@ use std::time::Duration;
 use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_stopwatch::{Part, Stopwatch};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
+use tokio::sync::oneshot;
 
 use super::head_update::HeadUpdate;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
-use crate::operation::forwarding::Route;
+use crate::operation::forwarding::{Route, build_declined_error};
+use crate::operation::merge::rows::work::{RowRound, is_put_off, run_in_rounds};
 use crate::ports::observer::Observer;
 use crate::scope::Scope;
 use branch_queue::{BranchQueue, QueueSlot};
-use request::HeadRequest;
 pub(crate) use request::Step;
+use request::{HeadRequest, RequestResult};
 use under_way::InFlight;
 
 /// The queues of all branches in this process. Cheap to clone.
 #[derive(Clone)]
 pub struct BranchQueues {
-    context: Context,
+    pub(super) context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
 }
 
@@ -94,8 +97,24 @@ impl BranchQueues {
         by: &RequestContext,
         route: Route,
     ) -> Result<CommitId> {
-        let (mut request, answer) = HeadRequest::of_one(&self.context, scope, &at.repository, update, by);
-        request.route = route;
+        let update = Arc::<dyn HeadUpdate>::from(update);
+        let attempt = |round| {
+            let (mut request, answer) =
+                HeadRequest::of_one(&self.context, scope, &at.repository, Arc::clone(&update), by);
+            request.route = route.clone();
+            request.begin_round(round);
+            self.wait_in_queue(at, request, answer)
+        };
+        run_in_rounds(&self.context, scope, attempt).await
+    }
+
+    async fn wait_in_queue(
+        &self,
+        at: &BranchAddress,
+        request: HeadRequest,
+        answer: oneshot::Receiver<RequestResult>,
+    ) -> Result<CommitId> {
+        let is_forwarded = request.route.term().is_some();
         Stopwatch::current().note_branch(at.repository.as_str(), at.branch.as_str());
         let _under_way = (InFlight::begin(), Part::Queue.begin());
         self.of(at).enter(self, at, request)?;
@@ -103,8 +122,15 @@ impl BranchQueues {
             let message =
                 format!("outcome unknown for branch '{}': the branch queue stopped unexpectedly", at.branch);
             Err(Error::new(Code::OutcomeUnknown, at.branch.as_str(), message))
-        })?;
-        Ok(made[0])
+        });
+        match made {
+            // Its origin would not wait for so long, and can do that work itself.
+            Err(error) if is_forwarded && is_put_off(&error) => {
+                let declined = build_declined_error();
+                Err(if error.may_have_happened() { declined.that_may_have_happened() } else { declined })
+            }
+            made => Ok(made?[0]),
+        }
     }
 
     /// Publishes a set of updates atomically, while no other batch of its branches runs. Returns the commit
@@ -118,11 +144,13 @@ impl BranchQueues {
         steps: Vec<Step>,
         identity: IdentityHasher,
         by: &RequestContext,
+        round: RowRound,
     ) -> Result<Vec<CommitId>> {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
         let _under_way = (InFlight::begin(), Part::Queue.begin());
         let slots = self.reserve(&branches).await?;
-        let (set, answer) = HeadRequest::of_set(&self.context, scope, steps, by, identity);
+        let (mut set, answer) = HeadRequest::of_set(&self.context, scope, steps, by, identity);
+        set.begin_round(round);
         self.run_batch(None, vec![set]).await;
         // A set that has checks waits for them without its slots.
         drop(slots);

@@ -85,7 +85,7 @@ impl Rollback {
             combines: None,
             follows_moves: false,
         };
-        plan.merge_trees(step, &self.request.branch, sides, rules, text).await
+        plan.merge_trees(step, &self.request.branch, sides, rules, None, text).await
     }
 }
 

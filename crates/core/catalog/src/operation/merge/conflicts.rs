@@ -8,11 +8,12 @@ use braid_policy::PathFilter;
 use braid_resources::shares::Tenant;
 use braid_stopwatch::Stopwatch;
 use braid_tree::{Conflict, Conflicts, LISTED_CONFLICTS, Pool, RangeStore, Record, Strategy};
-use braid_types::{BranchName, Code, Error, ObjectPath, Result};
+use braid_types::{BranchName, Code, Error, ObjectPath, Result, RowConflicts};
 use bytes::Bytes;
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
+use super::rows::{EXPLAINED_FILES, RowDecisions};
 use super::sides::{Landing, MergeRules, Sides};
 use super::{Decisions, Merger};
 use crate::context::merge_memory::MergeMemory;
@@ -35,6 +36,8 @@ pub struct MergeConflict {
     pub source: Option<Object>,
     /// The object in the destination.
     pub destination: Option<Object>,
+    /// Set for a file of rows that both sides have.
+    pub rows: Option<RowConflicts>,
 }
 
 /// The conflicts that a request would fail with, in order of paths.
@@ -46,8 +49,9 @@ pub struct MergeConflicts {
     choices: Choices,
     /// The next of them that no choice resolves, if it was read.
     unresolved: Option<Conflict>,
-    /// The disputed paths of tables for which no single side was chosen.
+    /// The disputed paths of tables for which no single side was chosen, and the files whose rows were to be merged.
     in_tables: VecDeque<Conflict>,
+    rows: RowDecisions,
     namespace: Arc<str>,
 }
 
@@ -67,6 +71,7 @@ impl MergeConflicts {
         };
         Ok(Some(MergeConflict {
             path: ObjectPath::from_key(&conflict.key),
+            rows: self.rows.describe(&conflict),
             base: object(conflict.base.filter(|base| !is_disputed(base)))?,
             source: object(conflict.source)?,
             destination: object(conflict.dest)?,
@@ -93,18 +98,25 @@ impl Merger<'_> {
         base: &MergeBase,
         rules @ MergeRules { strategy, choices, .. }: MergeRules<'_>,
     ) -> Result<MergeConflicts> {
-        let (Decisions { tables, found, .. }, trees) = self.decide(sides, base, rules, false).await?;
+        let (mut decisions, trees) = self.decide(sides, base, rules, false).await?;
+        let mut rows = self.merge_rows(&mut decisions, trees, base, rules, None).await?;
+        let Decisions { tables, found, .. } = decisions;
         let pages =
             || ConflictPages::new(self.ranges(), &self.bases.context.merge_pool, trees, found.read_bytes);
         let conflicts = (strategy == Strategy::Refuse).then(pages);
         let memory = Arc::clone(&self.bases.memory);
         memory.release();
+        let choices = tables.outcomes.choices(choices)?;
+        let mut in_tables = tables.into_refused_paths();
+        in_tables.append(&mut rows.blocking);
+        in_tables.sort_by(|left, right| left.key.cmp(&right.key));
         Ok(MergeConflicts {
             conflicts,
             memory,
-            choices: tables.outcomes.choices(choices)?,
+            choices,
             unresolved: None,
-            in_tables: tables.into_refused_paths().into(),
+            in_tables: in_tables.into(),
+            rows,
             namespace: Arc::clone(&self.bases.repository.storage_namespace),
         })
     }
@@ -116,12 +128,11 @@ impl Merger<'_> {
         listed: Vec<Conflict>,
         trees: Trees,
         choices: &Choices,
+        rows: &RowDecisions,
         landing: Landing<'_>,
     ) -> Result<ConflictSummary> {
-        let (mut summary, visible) = (ConflictSummary::default(), landing.visible());
-        for conflict in &listed {
-            summary.add(&String::from_utf8_lossy(&conflict.key), &visible);
-        }
+        let visible = landing.visible();
+        let mut summary = ConflictSummary::new(&listed, rows, &visible);
         let Some(last) = listed.get(LISTED_CONFLICTS - 1) else { return Ok(summary) };
         let mut rest = self.conflicts_of(trees).after(&last.key);
         while let Some(conflict) = rest.next().await? {
@@ -149,9 +160,32 @@ pub(super) struct ConflictSummary {
     /// The first of them.
     paths: Vec<String>,
     count: usize,
+    /// Why the first files of rows among them were not merged.
+    about_rows: Vec<String>,
 }
 
 impl ConflictSummary {
+    fn new(conflicts: &[Conflict], rows: &RowDecisions, visible: &PathFilter) -> Self {
+        let mut summary = Self::default();
+        for conflict in conflicts {
+            summary.add(&String::from_utf8_lossy(&conflict.key), visible);
+        }
+        let named =
+            conflicts.iter().filter(|conflict| visible.contains(&String::from_utf8_lossy(&conflict.key)));
+        let explained = named.take(NAMED_CONFLICTS).filter_map(|conflict| rows.explain(conflict));
+        summary.about_rows.extend(explained.take(EXPLAINED_FILES));
+        summary
+    }
+
+    /// Returns the files that fail a merge with a strategy, because their rows are not merged.
+    pub(super) fn of_blocking_files(rows: &RowDecisions, landing: Landing<'_>) -> Self {
+        let mut summary = Self::new(&rows.blocking, rows, &landing.visible());
+        let way_out = "a strategy never takes a file with a key whole: choose a side with `--take`, or merge with \
+                       `--tables refuse` and without keys";
+        summary.about_rows.push(way_out.to_owned());
+        summary
+    }
+
     fn add(&mut self, path: &str, visible: &PathFilter) {
         if visible.contains(path) {
             self.count += 1;
@@ -174,6 +208,7 @@ impl ConflictSummary {
         };
         let mut clauses = decisions.reasons(paths.iter(), &base.disputed, &landing.visible());
         clauses.insert(0, format!("{count} on branch '{branch}': {}{more}", named.join(", ")));
+        clauses.extend_from_slice(&self.about_rows);
         let is_named = |table: &str| {
             paths
                 .iter()

@@ -17,7 +17,6 @@ use crate::model::choices::Choices;
 use crate::model::restriction::ChangeGuard;
 use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, Trees};
 use crate::record::RepositoryRecord;
-use crate::transaction::load::load_metadata;
 use crate::view::Reads;
 
 /// Three trees of a merge.
@@ -155,7 +154,7 @@ impl MergedRepository for MergeSite<'_> {
     }
 
     async fn metadata(&self) -> Result<BTreeMap<String, String>> {
-        load_metadata(self.reads, self.repository).await
+        self.merger.load_repository_metadata().await.cloned()
     }
 
     async fn register_upload(&self, address: &str) -> Result<()> {

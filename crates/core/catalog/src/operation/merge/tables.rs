@@ -142,6 +142,13 @@ impl TableDecisions {
             || self.delta.iter().any(|directory| path.starts_with(directory))
     }
 
+    /// Returns the directories of all tables and units in which a path may conflict.
+    pub(super) fn list_directories(&self, found: &DiscoveredTables) -> BTreeSet<String> {
+        let taken = self.taken.iter().map(|(table, _)| table);
+        let refused = self.refused.iter().map(|refusal| &refusal.table);
+        found.delta.iter().chain(taken).chain(refused).cloned().chain([TABLE_ENTRIES.to_owned()]).collect()
+    }
+
     /// Returns the logs of the tables that the store was asked about, in order. For a table of the Iceberg catalog, that is its entry.
     pub(super) fn logs(&self) -> Vec<PathSpan> {
         let delta = self.delta.iter().map(|directory| DeltaTable::delta(directory).log);

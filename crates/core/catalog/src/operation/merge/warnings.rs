@@ -12,6 +12,7 @@ use braid_types::{BranchName, Commit, CommitId, MOVES_KEY, RepositoryName, Resul
 use super::doubts::moves::LeftBehind;
 use super::doubts::{Doubt, Doubts, describe};
 use super::followed_moves::FollowedMoves;
+use super::rows::RowDecisions;
 use super::scan::{Findings, scan};
 use super::sides::{MergeRules, Sides};
 use super::{Decisions, Merger};
@@ -112,11 +113,12 @@ impl<'a> Warnings<'a> {
     }
 
     /// Adds what a merge without a strategy would warn of, and why it would fail where the diff does not show that.
-    pub(super) fn of_preview(&mut self, decisions: &Decisions, base: &MergeBase) {
+    pub(super) fn of_preview(&mut self, decisions: &Decisions, rows: &RowDecisions, base: &MergeBase) {
         self.texts
             .extend(decisions.tables.check(self.branch, self.visible).err().map(|error| error.to_string()));
         let paths = decisions.disputed().map(|path| String::from_utf8_lossy(path));
         self.texts.extend(decisions.reasons(paths, &Default::default(), self.visible));
+        self.texts.extend(rows.explain_unmerged(self.visible));
         base.undone.into_iter().for_each(|undone| self.of_undone(undone));
         if !decisions.found.left_behind.is_empty() {
             self.of_left_behind(&decisions.found.left_behind);

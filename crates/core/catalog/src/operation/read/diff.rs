@@ -1,5 +1,6 @@
 //! Diffs between two refs, or between a branch and its head.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -22,6 +23,7 @@ use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
 use crate::operation::history::merge_base::{BaseBuilder, create_base_builder, find_shared_fork};
 use crate::operation::merge::Merger;
+use crate::operation::merge::rows::RowRequest;
 use crate::operation::parts::diff::diff_trees;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::scope::Scope;
@@ -227,7 +229,10 @@ async fn diff_in(
     expected_items: Option<usize>,
 ) -> Result<Differences> {
     let repository = load_repository(&snapshot, repository).await?;
-    let merger = Merger::new(create_base_builder(context, &snapshot, &repository).await?, true);
+    let refs = [request.left.base(), request.right.base()];
+    let rows = RowRequest::new(&BTreeMap::new(), scope.guard(), &repository.name, refs)?;
+    let merger =
+        Merger::new(create_base_builder(context, &snapshot, &repository).await?, true).with_rows(rows);
     let DiffSides { commits, left, right, branch } =
         diff_sides(context, scope, &merger.bases, [&request.left, &request.right]).await?;
     let (base, warnings) = match request.mode {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, Prefetch};
-use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, limits};
+use braid_types::{
+    Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, RowKeys, limits,
+};
 use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
@@ -185,6 +187,7 @@ pub async fn swap_repository_metadata(
     allows_prefix_rows(set)?;
     asks_to_combine(set)?;
     UnitPatterns::of(set)?;
+    RowKeys::from_metadata(set)?;
     let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
     let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
     let hasher = hasher.map(set).strings(&removed);

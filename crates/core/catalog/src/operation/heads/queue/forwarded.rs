@@ -9,7 +9,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
 use crate::model::request_context::RequestContext;
-use crate::model::restriction::ChangeCheck;
+use crate::model::restriction::{ChangeCheck, find_readable_paths};
 use crate::operation::forwarding::message::{self, Work};
 use crate::operation::forwarding::{Route, build_declined_error, run_at_owner};
 use crate::operation::heads::head_update::HeadUpdate;
@@ -53,8 +53,10 @@ fn needs_no_caller(scope: &dyn Scope, at: &BranchAddress, merge: &MergeRequest) 
     let is_unlimited = scope.guard().is_none_or(|guard| {
         ChangeCheck::new(Some(guard), &at.repository, &at.branch).is_none()
             && is_safe_source(guard, &at.repository, &merge.source, &at.branch)
+            // The owner may merge rows, which the caller must be allowed to read.
+            && find_readable_paths(Some(guard), &at.repository, [at.branch.as_str(), merge.source.base()]).is_all()
     });
-    is_unlimited && scope.expected().is_empty() && merge.choices.is_empty()
+    is_unlimited && scope.expected().is_empty() && merge.choices == Choices::default()
 }
 
 fn write(merge: &MergeRequest) -> message::Merge {
@@ -87,4 +89,28 @@ fn read(merge: message::Merge, destination: &BranchName) -> Result<MergeRequest>
         squash,
         allow_empty,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_policy::Action;
+    use braid_tree::Side;
+    use braid_types::PathPattern;
+
+    use super::*;
+    use crate::model::choices::RowChoice;
+    use crate::testing::denial::deny;
+    use crate::testing::lake::{Lake, repo};
+
+    #[tokio::test]
+    async fn the_owner_merges_no_rows_that_the_caller_may_not_read_or_has_decided() {
+        let plain = Lake::new().await.merge_request("side", "main", Strategy::Refuse);
+        let at = BranchAddress::new(&repo(), &plain.destination);
+        assert!(needs_no_caller(&deny(Action::ListObjects, "a.csv"), &at, &plain));
+        assert!(!needs_no_caller(&deny(Action::ReadObject, "a.csv"), &at, &plain));
+        let pattern = PathPattern::new("a.csv").unwrap();
+        let choice = RowChoice { pattern, key: Vec::new(), column: None, side: Side::Source };
+        let decided = MergeRequest { choices: Choices::default().with_rows(vec![choice]), ..plain };
+        assert!(!needs_no_caller(&OwnedScope::system(), &at, &decided));
+    }
 }

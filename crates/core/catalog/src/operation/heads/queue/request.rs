@@ -1,5 +1,7 @@
 //! Queued requests: one update, or a set of updates that is published atomically.
 
+use std::sync::Arc;
+
 use braid_resources::shares::Tenant;
 use braid_stopwatch::{Part, Stopwatch};
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
@@ -17,6 +19,7 @@ use crate::operation::forwarding::Route;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{PublishPlan, StepContext};
 use crate::operation::heads::publish::Completion;
+use crate::operation::merge::rows::work::RowRound;
 use crate::ports::checker::ChangeKind;
 use crate::ports::observer::{Observed, Observer};
 use crate::record::request::StoredRequestResult;
@@ -43,16 +46,17 @@ pub(super) struct HeadRequest {
     /// Whose share of memory its merges count against.
     tenant: Tenant,
     pub(super) route: Route,
+    row_round: RowRound,
     /// The caller's tracing span.
     pub(super) span: Span,
     pub(super) stopwatch: Stopwatch,
 }
 
 /// One update of a request.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Step {
     pub(crate) repository: RepositoryName,
-    pub(crate) update: Box<dyn HeadUpdate>,
+    pub(crate) update: Arc<dyn HeadUpdate>,
     /// The name of a set member in errors.
     pub(crate) name: Option<String>,
 }
@@ -62,7 +66,7 @@ impl HeadRequest {
         context: &Context,
         scope: &dyn Scope,
         repository: &RepositoryName,
-        update: Box<dyn HeadUpdate>,
+        update: Arc<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
         let identity = update.identity(repository);
@@ -107,11 +111,18 @@ impl HeadRequest {
                 asked: Instant::now(),
                 tenant: Tenant::current(),
                 route: Route::Here,
+                row_round: RowRound::default(),
                 span,
                 stopwatch: Stopwatch::current(),
             },
             answered,
         )
+    }
+
+    /// Lets it put off long merges of rows. The observer has heard of it in its first round.
+    pub(super) fn begin_round(&mut self, round: RowRound) {
+        self.is_observed = round.is_repeated;
+        self.row_round = round;
     }
 
     pub(super) fn request(&self) -> WriteRequest<'_> {
@@ -165,6 +176,7 @@ impl HeadRequest {
     /// Adds its steps to a plan and returns their commits. Returns `None` if the caller is gone, or if it has waited for a
     /// commit job and needs a new plan.
     pub(super) async fn plan(&mut self, plan: &mut PublishPlan<'_>) -> Option<RequestResult> {
+        plan.row_round = self.row_round.clone();
         let (steps, by, scope) = (&self.steps, &self.by, &self.scope);
         let (mut expected, asked) = (scope.expected.iter(), self.asked);
         let planned = async {

@@ -48,6 +48,8 @@ pub struct MergeBase {
     /// The commit of that tree, or the one into which the other bases were merged.
     pub(crate) commit: Option<CommitId>,
     pub(crate) is_virtual: bool,
+    /// All merge bases.
+    pub(crate) commits: Vec<CommitId>,
     /// The paths about which the bases disagree.
     pub(crate) disputed: BTreeSet<Bytes>,
     pub(crate) picks: Vec<SharedPick>,
@@ -208,8 +210,13 @@ impl BaseBuilder<'_> {
         outer: &[TreeId],
     ) -> Result<MergeBase> {
         let Some(&(first, tree)) = bases.first() else { return Ok(MergeBase::default()) };
-        let mut combined =
-            MergeBase { tree, commit: Some(first), is_virtual: bases.len() > 1, ..MergeBase::default() };
+        let mut combined = MergeBase {
+            tree,
+            commit: Some(first),
+            is_virtual: bases.len() > 1,
+            commits: bases.iter().map(|(id, _)| *id).collect(),
+            ..MergeBase::default()
+        };
         let commits = RepositoryCommits::new(self.context, self.reads, self.repository);
         let mut ancestors = (bases.len() >= MANY_BASES).then(|| KnownAncestors::none(first));
         for (count, &(next, tree)) in bases.iter().enumerate().skip(1) {

@@ -18,7 +18,7 @@ const NAMED_REASONS: usize = 5;
 /// The tables of a merge that were merged, and those that could not be.
 #[derive(Debug, Default)]
 pub(crate) struct Outcomes {
-    /// The tables with changes of both sides: paths of entries, and directories of Delta tables.
+    /// The tables with changes of both sides: paths of entries and of files of rows, and directories of Delta tables.
     combined: Vec<String>,
     /// The entries and logs whose conflicts the destination wins.
     kept: Vec<String>,
@@ -43,6 +43,12 @@ impl Outcomes {
                 true
             }
         }
+    }
+
+    /// Notes the entry of a file whose rows were merged. A trial may have none.
+    pub(crate) fn add_file(&mut self, path: &str, entry: Option<Entry>) {
+        let changes = Vec::from_iter(entry.map(|entry| (path.to_owned(), Some(entry))));
+        self.add(path, Some(path), TableOutcome::Merged { is_combined: true, changes });
     }
 
     /// Forgets the tables in a directory.

@@ -182,7 +182,8 @@ pub(super) async fn changes(
                 .unwrap_or_default();
             let merged = planned.merged.filter(|_| !is_of_working_copy);
             let (pull, is_promotion) = (step.update.pull(), step.update.is_promotion());
-            changes.push(ProposedChange { source, merged, pull, is_promotion, ..change });
+            let decided_files = planned.decided_files.clone();
+            changes.push(ProposedChange { source, merged, pull, is_promotion, decided_files, ..change });
         }
     }
     Ok(changes)

@@ -12,6 +12,7 @@ use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::heads::queue::request::HeadRequest;
 use crate::operation::heads::tree_files::TreeUploads;
+use crate::operation::merge::rows::work::{RowRound, run_in_rounds};
 use crate::ports::checker::{CheckSettings, ProposedChange};
 use crate::scope::Scope;
 use crate::transaction::attempt::{Attempts, build_lost_race_error};
@@ -49,7 +50,23 @@ impl BranchQueues {
         by: &RequestContext,
     ) -> Result<(PublishPlan<'_>, HeadRequest, CommitId)> {
         update.check()?;
-        let (request, _wanted) = HeadRequest::of_one(&self.context, scope, repository, update, by);
+        let update = Arc::<dyn HeadUpdate>::from(update);
+        // No snapshot is then held while many rows are merged.
+        let attempt =
+            |round| Box::pin(self.prepare_in_round(scope, repository, Arc::clone(&update), by, round));
+        run_in_rounds(&self.context, scope, attempt).await
+    }
+
+    async fn prepare_in_round(
+        &self,
+        scope: &dyn Scope,
+        repository: &RepositoryName,
+        update: Arc<dyn HeadUpdate>,
+        by: &RequestContext,
+        round: RowRound,
+    ) -> Result<(PublishPlan<'_>, HeadRequest, CommitId)> {
+        let (mut request, _wanted) = HeadRequest::of_one(&self.context, scope, repository, update, by);
+        request.begin_round(round);
         let (context, mut waiting) = (&self.context, Waiting::new(request, false));
         let mut attempts = Attempts::new(context);
         loop {
