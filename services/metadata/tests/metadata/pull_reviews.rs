@@ -3,9 +3,9 @@
 use braid_client::{
     AddComment, ApprovePullRequest, Client, Comment, CreatePullRequest, DeleteComment, ListComments,
     ListPullRequestChecks, ListPullRequestCommits, MergePullRequest, MergeStrategy, PullRequest,
-    PullRequestStatus, ReportStatus, SetChecks, UpdatePullRequest,
+    PullRequestStatus, ReportStatus, SetChecks, UpdatePullRequest, UpdateRepositoryMetadata,
 };
-use braid_types::{Code, CommitId, Error, PullId, Reason};
+use braid_types::{Code, CommitId, Error, PullId, ROW_KEYS_KEY, Reason};
 use futures::TryStreamExt;
 
 use super::contract::statement;
@@ -229,4 +229,49 @@ async fn comments_come_in_pages_and_are_deleted_only_by_their_author() {
     assert_eq!(listed(&pull.ada, pull.id).await.unwrap(), added[1..]);
     assert_eq!(code(comment(pull.id, " ").await), Code::InvalidArgument);
     assert_eq!(code(listed(&bo, PullId::from_bytes([0; 12])).await), Code::PullRequestNotFound);
+}
+
+#[tokio::test]
+async fn an_approval_covers_only_rows_that_are_merged_by_the_repositorys_key_without_decisions() {
+    let keys = |column: &str| {
+        let value = serde_json::json!([{"paths": "*.csv", "columns": [column]}]).to_string();
+        std::collections::BTreeMap::from([(ROW_KEYS_KEY.to_owned(), value)])
+    };
+    for (column, source_color, paths, is_covered) in [
+        ("id", "red", "", true),
+        ("label", "red", "", false),
+        ("id", "green", "", false),
+        ("label", "green", ", paths: [a]", true),
+    ] {
+        // Only the source changes the data, so no decoder is needed. Its color decides whether the attributes conflict.
+        let pull = Box::pin(Proposed::new()).await;
+        let (ada, file) = (&pull.ada, path("t.csv"));
+        pull.add("main", "t.csv").await;
+        ada.merge(super::rights::merge("main", "side")).await.unwrap();
+        Box::pin(pull.node.write(ada, &branch("side"), "t.csv", "2")).await;
+        for (on, color) in [("main", "blue"), ("side", source_color)] {
+            let attributes = [("color".to_owned(), color.to_owned())].into();
+            ada.set_object_metadata(&lake(), &branch(on), &file, attributes).await.unwrap();
+            commit(ada, &branch(on), color).await.unwrap();
+        }
+        let update = UpdateRepositoryMetadata { repository: lake(), set: keys("id"), remove: Vec::new() };
+        ada.update_repository_metadata(update).await.unwrap();
+        pull.require(&format!("type: approvals, count: 1{paths}")).await;
+        pull.approve("bo").await;
+        let merge = MergePullRequest {
+            repository: lake(),
+            id: pull.id,
+            strategy: MergeStrategy::SourceWins,
+            message: None,
+            metadata: keys(column),
+            squash: false,
+            choices: Vec::new(),
+        };
+        match ada.merge_pull_request(merge).await {
+            Ok(_) => assert!(is_covered, "{column} {source_color}"),
+            Err(error) => {
+                assert!(!is_covered && error.message().contains("approvals do not cover"), "{error}")
+            }
+        }
+    }
 }

@@ -33,6 +33,8 @@ pub(crate) struct ReviewedChange<'a> {
     pub(crate) is_planned: bool,
     /// Whether only one directory of the merged commit is taken.
     pub(crate) is_promotion: bool,
+    /// The files whose rows were merged by the caller's own key or choices.
+    pub(crate) decided_files: &'a [String],
 }
 
 /// What one check makes of the reviews.
@@ -130,6 +132,19 @@ impl ReviewedChange<'_> {
                 format!("'{}' changes only by pull requests: `braid pr create` opens one", self.branch);
             return Ok(Finding::failed(&text));
         };
+        // Reviewers can foresee only a merge of rows by the repository's keys. Other keys and choices make a file that nobody has seen.
+        if self
+            .decided_files
+            .iter()
+            .any(|path| wanted.paths.as_ref().is_none_or(|paths| paths.contains(path)))
+        {
+            let text = format!(
+                "approvals do not cover rows that are merged by another key than the repository's, or with decided conflicts: \
+                 merge '{}' into the source in that way, and have the result approved",
+                self.branch
+            );
+            return Ok(Finding::failed(&text));
+        }
         let source = RefExpression::parse(self.source)?;
         let refs = [source.base(), self.branch];
         let proposal = Proposal::new(self.service, &self.repository.name, refs, head, self.files)

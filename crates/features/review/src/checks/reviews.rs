@@ -57,6 +57,7 @@ impl RunningChecks<'_> {
             files,
             is_planned: true,
             is_promotion: change.is_promotion,
+            decided_files: &change.decided_files,
         };
         Ok(Box::pin(reviewed.judge(check, reviews)).await?.map(|finding| finding.outcome).unwrap_or_default())
     }

@@ -80,6 +80,7 @@ async fn evaluate_required_checks(
         files: &files,
         is_planned: false,
         is_promotion: false,
+        decided_files: &[],
     };
     let visibility = visibility_of_pull(caller, name, pull);
     let sees_all = visibility.is_all() || files.are_shown_by(&visibility, None).await?;
