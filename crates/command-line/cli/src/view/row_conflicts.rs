@@ -71,15 +71,9 @@ fn write_options(choices: &[String; 2], f: &mut fmt::Formatter<'_>) -> fmt::Resu
 
 impl fmt::Display for RowConflictsView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let RowConflicts { reason, key_columns, total, conflicts } = &self.rows;
+        let RowConflicts { reason, total, conflicts, .. } = &self.rows;
         if !reason.is_empty() {
             write!(f, "\n  {}", Plain(reason))?;
-        }
-        if key_columns.is_empty() && !reason.contains("--key") {
-            write!(
-                f,
-                "\n  to combine its rows, add --key PATTERN=COLUMNS with the columns that identify a row"
-            )?;
         }
         let shown = &conflicts[..conflicts.len().min(MAX_SHOWN_CONFLICTS)];
         shown.iter().try_for_each(|conflict| self.write_conflict(conflict, f))?;
@@ -143,14 +137,6 @@ mod tests {
     theirs: "a\nb"
     add --take-row 'ours:a.csv#row=7%1B#column=label' or --take-row 'theirs:a.csv#row=7%1B#column=label'"#;
         assert_eq!(view("7\u{1b}", "a\nb", 1).to_string(), expected);
-    }
-
-    #[test]
-    fn a_file_without_a_key_names_the_option_once() {
-        for reason in ["it has no key", "name a key with `--key`"] {
-            let rows = RowConflicts { reason: reason.to_owned(), ..RowConflicts::default() };
-            assert_eq!(RowConflictsView::new("a.csv", rows).to_string().matches("--key").count(), 1);
-        }
     }
 
     #[test]

@@ -29,7 +29,7 @@ use crate::working_copy::{WorkingCopy, remote};
 /// Number of files whose versions are downloaded together.
 const FETCHED_AT_A_TIME: usize = 8;
 
-const NO_KEY: &str = "no key is named for it";
+const NO_KEY: &str = "no key is named for it; to combine its rows, add --key PATTERN=COLUMNS with the columns that identify a row";
 const NOT_ASKED_FOR: &str = "`--tables combine` combines the rows of both sides, by the repository's --key";
 const NO_ROWS: &str = "--key combines only CSV, TSV and JSON Lines files";
 
