@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
 pub use held::{format_held, parse_held};
-pub use own::{CACHED_FILES_FOLDER, DATA_FOLDER_FILE, DATA_FOLDER_TITLE, HELD_FILE, LINK_FILE, Own, SELECTION_FILE};
+pub use own::{
+    CACHED_FILES_FOLDER, DATA_FOLDER_FILE, DATA_FOLDER_TITLE, HELD_FILE, LINK_FILE, Own, SELECTION_FILE,
+};
 
 /// Name of the ignore file that uploads obey.
 pub const IGNORE_FILE: &str = ".braidignore";

@@ -181,9 +181,10 @@ impl Tally {
         let outcome = if self.dry_run { outcome.planned(self.action()) } else { outcome };
         match &outcome {
             Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Reused { .. } if console.draws => {}
-            Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Reused { .. } | Outcome::Deleted { .. } => {
-                console.report(&outcome).await?
-            }
+            Outcome::Done { .. }
+            | Outcome::Copied { .. }
+            | Outcome::Reused { .. }
+            | Outcome::Deleted { .. } => console.report(&outcome).await?,
             Outcome::Planned { .. } => console.show(&outcome).await?,
             _ if json => console.show(&outcome).await?,
             Outcome::Present { .. } => {}

@@ -61,6 +61,7 @@ impl WorkingCopy {
         console: &mut Console,
     ) -> Result<Preview, Failure> {
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
+        if self.may_differ_from(goal) {
             let mut files = self.files_at(goal).await?;
             left_out = self.leave_out(&mut files);
             targets = self.index.differences(files);
