@@ -69,7 +69,7 @@ impl BlockRecord {
             }
             match missing.last_mut() {
                 Some(last) if last.end == block.start && last.end - last.start < longest => {
-                    last.end = block.end
+                    last.end = block.end;
                 }
                 _ => missing.push(block),
             }

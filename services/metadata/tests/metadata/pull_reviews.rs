@@ -270,7 +270,7 @@ async fn an_approval_covers_only_rows_that_are_merged_by_the_repositorys_key_wit
         match ada.merge_pull_request(merge).await {
             Ok(_) => assert!(is_covered, "{column} {source_color}"),
             Err(error) => {
-                assert!(!is_covered && error.message().contains("approvals do not cover"), "{error}")
+                assert!(!is_covered && error.message().contains("approvals do not cover"), "{error}");
             }
         }
     }
