@@ -42,7 +42,7 @@ pub struct Braid {
 /// The subcommands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Start a server that keeps everything in one folder
+    /// Start a complete server in one process
     Up(up::Up),
     /// Start a metadata node of a cluster
     Metadata(metadata::MetadataNode),
@@ -93,7 +93,7 @@ impl Braid {
         if std::env::args_os().skip(1).eq([braid_preview::DECODER_ARGUMENT]) {
             std::process::exit(braid_preview::serve_decoder().map_or(1, |()| 0));
         }
-        let mut root = Self::definition();
+        let mut root = help::fit_to_words(Self::definition(), std::env::args_os());
         let line = config_file::complete(std::env::args_os().collect(), &root);
         let line = line.unwrap_or_else(|error| {
             complain(format_args!("error: {error}"));
@@ -144,7 +144,7 @@ impl Braid {
 
     /// Returns the commands and options as this process parses them.
     pub(crate) fn definition() -> clap::Command {
-        help::with_groups(help::with_whole_paragraphs(values::with_common_rules(Self::command())))
+        help::with_first_page(help::with_whole_paragraphs(values::with_common_rules(Self::command())))
     }
 }
 

@@ -1,13 +1,15 @@
-//! The layout of `--help`: the list of commands in groups, and paragraphs that fit the terminal.
+//! The layout of `--help`: a short first page, all commands in groups, and paragraphs that fit the terminal.
+
+use std::ffi::OsString;
 
 use clap::Command;
 
 const GROUPS: [(&str, &str); 9] = [
-    ("Daily work", "ls put get cp rm diff commit log branch tag merge pr"),
+    ("Daily work", "ls put get cp rm diff commit log branch tag merge pr clone status pull"),
     ("Start", "demo up migrate repo whoami info completion"),
     ("More on objects", "cat stat find du attr mv apply import warm mount umount table"),
     ("More on versions", "show blame reflog contains merge-base revert cherry-pick commit-set check"),
-    ("Working copies", "init clone status pull checkout select reset cache"),
+    ("More on working copies", "init checkout select reset cache"),
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit secret key"),
     ("Administration", "job gc erase fsck pack backup dump restore host admin"),
@@ -17,18 +19,39 @@ const GROUPS: [(&str, &str); 9] = [
 /// The group of the commands that no group names.
 const OTHER: &str = "Other";
 
+const FIRST_PAGE_END: &str =
+    "`braid help` lists all commands and their common options. `braid COMMAND --help` explains one.";
+
+/// Makes `root`'s help a page with only the commands of daily work.
+pub(crate) fn with_first_page(root: Command) -> Command {
+    let commands = format_groups(&root, &grouped(&root)[..1]);
+    root.help_template(format!("{commands}{{after-help}}\n\n{FIRST_PAGE_END}"))
+}
+
+/// Makes `root`'s help list all commands and options if the `words` of the command line ask for `help`.
+pub(crate) fn fit_to_words(root: Command, mut words: impl Iterator<Item = OsString>) -> Command {
+    if words.any(|word| word == "help") { with_groups(root) } else { root }
+}
+
 /// Replaces the flat list of `root`'s commands by the groups.
-pub(crate) fn with_groups(root: Command) -> Command {
+fn with_groups(root: Command) -> Command {
     let style = *root.get_styles().get_header();
-    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
-    for (title, commands) in grouped(&root) {
-        template += &format!("\n{style}{title}:{style:#}\n");
+    let commands = format_groups(&root, &grouped(&root));
+    root.help_template(format!("{commands}\n\n{style}Options:{style:#}\n{{options}}{{after-help}}"))
+}
+
+/// Returns the beginning of a template, up to the end of the last command's line.
+fn format_groups(root: &Command, groups: &[(&str, Vec<&Command>)]) -> String {
+    let style = *root.get_styles().get_header();
+    let mut template = "{about-with-newline}\n{usage-heading} {usage}".to_owned();
+    for (title, commands) in groups {
+        template += &format!("\n\n{style}{title}:{style:#}");
         for command in commands {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            template += &format!("  {:<12} {about}\n", command.get_name());
+            template += &format!("\n  {:<12} {about}", command.get_name());
         }
     }
-    root.help_template(format!("{template}\n{style}Options:{style:#}\n{{options}}{{after-help}}"))
+    template
 }
 
 /// Returns the groups that have commands.
@@ -82,17 +105,29 @@ mod tests {
         }
     }
 
+    fn render(line: &str) -> String {
+        let words = || line.split(' ').map(OsString::from);
+        fit_to_words(Braid::definition(), words()).try_get_matches_from(words()).unwrap_err().to_string()
+    }
+
     #[test]
-    fn the_help_leads_with_the_dozen_of_daily_work() {
-        let root = Braid::command();
-        let (title, commands) = grouped(&root).remove(0);
-        assert_eq!((title, commands.len()), ("Daily work", 12));
-        let help = Braid::definition().render_help().to_string();
-        for part in
-            ["<COMMAND>\n\nDaily work:\n  ls  ", "Working copies:\n  init  ", "--endpoint", "First steps:"]
-        {
-            assert!(help.contains(part), "{help}");
+    fn the_first_page_has_the_daily_commands_and_leads_to_the_others() {
+        for line in ["braid", "braid -h", "braid --help"] {
+            let help = render(line);
+            for part in ["<COMMAND>\n\nDaily work:\n  ls  ", "\n\nFirst steps:", "`braid help` lists all"] {
+                assert!(help.contains(part), "{help}");
+            }
+            assert!(!help.contains("coordinator") && help.lines().count() <= 40, "{help}");
         }
+    }
+
+    #[test]
+    fn the_command_help_lists_all_commands_and_options() {
+        let help = render("braid help");
+        for command in Braid::command().get_subcommands().filter(|command| !command.is_hide_set()) {
+            assert!(help.contains(&format!("\n  {} ", command.get_name())), "{}", command.get_name());
+        }
+        assert!(help.contains("\n\nOptions:\n") && help.contains("--endpoint"), "{help}");
         assert!(!help.contains("Other:"), "{help}");
     }
 

@@ -19,13 +19,15 @@ use crate::{logging, serve};
 
 /// Starts a complete server in one process: metadata service, key-value store and object store.
 ///
-/// All state is kept in the data folder. The first start creates the administrator's access key and prints it once.
+/// By default, all state is in the data folder. The first start creates the administrator's access key and prints it once.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  braid up\n  braid up --data /srv/braid --grpc 0.0.0.0:8001 --http 0.0.0.0:8000 \
                         --public-url http://lake.example:8000\n  braid up --storage s3://bucket/prefix --s3-region eu-north-1\n  \
                         braid up --kv postgres://braid@localhost/lake?password-file=db.password\n  \
-                        braid up --kv tikv://pd1:2379,pd2:2379?keyspace=lake"
+                        braid up --kv tikv://pd1:2379,pd2:2379?keyspace=lake\n\n\
+                        By default, the server keeps everything in the data folder. With --storage, it keeps objects and committed \
+                        trees in a bucket. With --kv, it keeps refs and uncommitted changes in PostgreSQL or TiKV."
 )]
 pub struct Up {
     /// Data folder; created if it does not exist

@@ -1,4 +1,4 @@
-//! Asking for the appends to tables to be combined, and saying which tables and files were.
+//! Asking for the changes of tables to be combined, and saying which tables and files were.
 
 use std::collections::BTreeMap;
 
