@@ -7,6 +7,7 @@ use indicatif::ProgressBar;
 use serde::Serialize;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
+use crate::columns::{TableRow, TextTable};
 use crate::failure::Failure;
 use crate::options::OutputFormat;
 use crate::text::Plain;
@@ -20,27 +21,48 @@ pub(crate) struct Console {
     pub(crate) quiet: bool,
     /// Whether progress may be drawn on standard error.
     pub(crate) draws: bool,
-    /// Whether to flush after each line.
+    /// Whether results go to a terminal, which gets them without delay, in the form for people.
     pub(crate) by_line: bool,
     pub(crate) stdout: Box<dyn AsyncWrite + Send + Unpin>,
     pub(crate) stderr: Box<dyn Write + Send>,
     /// Buffered results.
     pub(crate) pending: Vec<u8>,
+    /// The rows that wait to be aligned.
+    pub(crate) table: TextTable,
     /// The bar that is drawn below notes; hidden when there is none.
     pub(crate) bar: ProgressBar,
 }
 
 impl Console {
-    /// Prints a requested result.
+    /// Prints a requested result. A terminal gets its alternate form, `{:#}`.
     ///
     /// # Errors
     /// [`Failure::Output`].
     pub(crate) async fn show<V: Display + Serialize>(&mut self, view: &V) -> Result<(), Failure> {
         match self.format {
+            OutputFormat::Text if self.by_line => writeln!(self.pending, "{view:#}"),
             OutputFormat::Text => writeln!(self.pending, "{view}"),
             OutputFormat::Json => self.pending_json(view),
         }
         .map_err(Failure::Output)?;
+        self.write_if_due().await
+    }
+
+    /// Prints an item of a list. On a terminal it may wait for the next items, so flush before any other output.
+    pub(crate) async fn show_row<V: TableRow + Serialize>(&mut self, row: &V) -> Result<(), Failure> {
+        match self.format {
+            OutputFormat::Text if self.by_line => {
+                self.table.add(row);
+                return if self.table.is_full() { self.flush().await } else { Ok(()) };
+            }
+            OutputFormat::Text => writeln!(self.pending, "{}", row.format_line()),
+            OutputFormat::Json => self.pending_json(row),
+        }
+        .map_err(Failure::Output)?;
+        self.write_if_due().await
+    }
+
+    async fn write_if_due(&mut self) -> Result<(), Failure> {
         if self.by_line || self.pending.len() >= PENDING_BYTES {
             self.write_pending().await?;
         }
@@ -72,6 +94,7 @@ impl Console {
     /// # Errors
     /// [`Failure::Output`].
     pub(crate) async fn flush(&mut self) -> Result<(), Failure> {
+        self.pending.extend_from_slice(self.table.take_lines().as_bytes());
         if self.pending.is_empty() {
             return Ok(());
         }

@@ -98,11 +98,14 @@ pub struct Terminals {
 }
 
 impl Terminals {
-    /// Detects the terminals of this process.
+    /// Detects the terminals of this process. With `BRAID_FORCE_TERMINAL=1`, standard output counts as one, so that a pager
+    /// gets the text for people.
     pub fn of_process() -> Self {
+        let is_forced =
+            std::env::var_os("BRAID_FORCE_TERMINAL").is_some_and(|value| value == "1" || value == "true");
         Self {
             stdin: std::io::stdin().is_terminal(),
-            stdout: std::io::stdout().is_terminal(),
+            stdout: is_forced || std::io::stdout().is_terminal(),
             stderr: std::io::stderr().is_terminal(),
         }
     }

@@ -2,6 +2,7 @@
 
 mod address;
 mod arguments;
+mod columns;
 mod command;
 mod commands;
 mod confirm;

@@ -42,7 +42,7 @@ pub struct GlobalOptions {
     #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
 
-    /// Format of results and errors
+    /// Format of results and errors. A terminal gets headings and short commit ids; with BRAID_FORCE_TERMINAL=1, a pipe gets them too
     #[arg(long, short, global = true, value_enum, default_value_t, value_name = "FORMAT")]
     pub output: OutputFormat,
 

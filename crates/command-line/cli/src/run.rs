@@ -6,6 +6,7 @@ use braid_client::{Client, ClientConfig, Warnings};
 use futures::future::LocalBoxFuture;
 use indicatif::ProgressBar;
 
+use crate::columns::TextTable;
 use crate::command::Command;
 use crate::console::Console;
 use crate::exit::Exit;
@@ -39,6 +40,7 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         stdout,
         stderr,
         pending: Vec::new(),
+        table: TextTable::default(),
         bar: ProgressBar::hidden(),
     };
     if let Command::Completion(command) = command {
@@ -139,7 +141,8 @@ async fn unless_interrupted(
 async fn finish(ended: Result<Exit, Failure>, console: &mut Console, hint: Option<String>) -> Exit {
     console.bar.finish_and_clear();
     let interrupted = matches!(ended, Err(Failure::Interrupted));
-    let flushed = if interrupted { Ok(()) } else { console.flush().await };
+    // A pipe that nobody reads would hold up the exit. A terminal gets the rows that were found so far.
+    let flushed = if interrupted && !console.by_line { Ok(()) } else { console.flush().await };
     let failure = match (ended, flushed) {
         (Ok(exit), Ok(())) => return exit,
         (Ok(_), Err(failure)) | (Err(failure), _) => failure,

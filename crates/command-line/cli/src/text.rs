@@ -25,12 +25,31 @@ pub(crate) fn steers(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Shows the first 12 digits of a commit id. It is for sentences; results that scripts read have all digits.
+/// Shows the first 12 digits of a commit id. Among ten million commits, another one has the same digits with a
+/// chance of one in 28 million. It is for sentences and terminals; results that scripts read have all digits.
 pub(crate) struct ShortId<T>(pub(crate) T);
 
 impl<T: fmt::Display> fmt::Display for ShortId<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:.12}", self.0.to_string())
+    }
+}
+
+/// Returns a commit id of a result: short in the alternate form `{:#}`, which a terminal gets, and else whole.
+pub(crate) fn fit_id(id: &str, f: &fmt::Formatter<'_>) -> String {
+    if f.alternate() { ShortId(id).to_string() } else { id.to_owned() }
+}
+
+/// Shows a time in UTC without the fraction of its second, which only JSON has.
+pub(crate) struct WholeSeconds<T>(pub(crate) T);
+
+impl<T: fmt::Display> fmt::Display for WholeSeconds<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time = self.0.to_string();
+        match time.split_once('.') {
+            Some((whole, _)) => write!(f, "{whole}Z"),
+            None => f.write_str(&time),
+        }
     }
 }
 
@@ -72,6 +91,12 @@ mod tests {
     fn names_cannot_steer_a_terminal() {
         assert_eq!(Plain("a b/é☃'\"\\").to_string(), "a b/é☃'\"\\");
         assert_eq!(Plain("a\nb\u{1b}[2J\u{202e}\u{9b}").to_string(), "a\\nb\\u{1b}[2J\\u{202e}\\u{9b}");
+    }
+
+    #[test]
+    fn times_have_no_fractions_of_seconds() {
+        assert_eq!(WholeSeconds("2026-01-31T12:00:00.999999999Z").to_string(), "2026-01-31T12:00:00Z");
+        assert_eq!(WholeSeconds("2026-01-31T12:00:00Z").to_string(), "2026-01-31T12:00:00Z");
     }
 
     #[test]

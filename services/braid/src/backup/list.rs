@@ -2,7 +2,7 @@
 
 use braid_backup::StoredBackup;
 use braid_boxed::boxed;
-use braid_cli::{BackupLine, Exit, OutputFormat};
+use braid_cli::{BackupLine, Exit, OutputFormat, Terminals};
 use braid_objects::StorageUri;
 use clap::Args;
 use clap::builder::Resettable;
@@ -33,8 +33,13 @@ pub(super) async fn run(folder: StorageUri, s3: S3Options, output: OutputFormat)
             "There is no backup in {folder}. By default, backups are in _backups/ under the servers' --storage."
         );
     }
-    for backup in backups {
-        show(&line_of(backup), output);
+    let lines: Vec<_> = backups.into_iter().map(line_of).collect();
+    if output == OutputFormat::Text && Terminals::of_process().stdout && !lines.is_empty() {
+        show(&BackupLine::format_table(&lines), output);
+    } else {
+        for line in &lines {
+            show(line, output);
+        }
     }
     Ok(Exit::Done)
 }

@@ -119,7 +119,7 @@ async fn list_nodes(session: Session<'_>) -> Result<Exit, Failure> {
             .note(format_args!("showing the workers and coordinators known to this node: {doubt}"));
     }
     for node in found.nodes {
-        session.console.show(&NodeLine::from(node)).await?;
+        session.console.show_row(&NodeLine::from(node)).await?;
     }
     Ok(Exit::Done)
 }
@@ -132,7 +132,7 @@ async fn list_workers(session: Session<'_>) -> Result<Exit, Failure> {
         session.console.note("there are no workers");
     }
     for worker in found.workers {
-        session.console.show(&WorkerLine::from(worker)).await?;
+        session.console.show_row(&WorkerLine::from(worker)).await?;
     }
     Ok(Exit::Done)
 }
@@ -167,7 +167,7 @@ impl CoordinatorAction {
 
 async fn list_coordinators(session: Session<'_>) -> Result<Exit, Failure> {
     for coordinator in session.client.list_coordinators().await?.coordinators {
-        session.console.show(&CoordinatorLine::from(coordinator)).await?;
+        session.console.show_row(&CoordinatorLine::from(coordinator)).await?;
     }
     Ok(Exit::Done)
 }

@@ -104,7 +104,7 @@ impl Audit {
             (self.refused, self.no_reads, self.limit);
         let mut records = session.client.read_audit(request);
         while let Some(record) = records.try_next().await? {
-            session.console.show(&AuditLine::from(record)).await?;
+            session.console.show_row(&AuditLine::from(record)).await?;
         }
         Ok(Exit::Done)
     }

@@ -52,9 +52,10 @@ impl BackupAction {
             Self::List => {
                 let listed = session.client.list_backups().await?;
                 for backup in listed.backups {
-                    session.console.show(&BackupLine::from(backup)).await?;
+                    session.console.show_row(&BackupLine::from(backup)).await?;
                 }
                 if listed.standby {
+                    session.console.flush().await?;
                     session.console.note(
                         "this installation was restored or replaced, so it refuses writes and deletes nothing until `braid backup take-over`",
                     );

@@ -1,7 +1,5 @@
 //! `blame`: the commit that last changed each object.
 
-use std::fmt;
-
 use braid_client::{Blame as Request, BlameLine};
 use braid_types::{Code, Error};
 use clap::Args;
@@ -10,10 +8,11 @@ use serde::Serialize;
 
 use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
+use crate::columns::{TableCell, TableRow};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::Plain;
+use crate::text::{ShortId, WholeSeconds};
 
 /// Arguments of `blame`.
 #[derive(Debug, Args)]
@@ -48,10 +47,15 @@ impl From<BlameLine> for Line {
     }
 }
 
-impl fmt::Display for Line {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { path, commit_id, committer, created_at, summary } = self;
-        write!(f, "{commit_id:.12}  {created_at}  {}  {}  {}", Plain(committer), Plain(path), Plain(summary))
+impl TableRow for Line {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("COMMIT", ShortId(&self.commit_id)),
+            TableCell::new("DATE", WholeSeconds(&self.created_at)),
+            TableCell::new("COMMITTER", &self.committer),
+            TableCell::new("PATH", &self.path),
+            TableCell::new("MESSAGE", &self.summary),
+        ]
     }
 }
 
@@ -62,7 +66,7 @@ impl Blame {
         let mut ended = Err(Error::new(Code::ObjectNotFound, prefix.as_str(), message));
         let mut lines = session.client.blame(Request { repository, reference, prefix });
         while let Some(line) = lines.try_next().await? {
-            session.console.show(&Line::from(line)).await?;
+            session.console.show_row(&Line::from(line)).await?;
             ended = Ok(Exit::Done);
         }
         let exit = ended?;

@@ -16,7 +16,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Few};
-use crate::view::{DeletedRefView, RefView};
+use crate::view::{DeletedRefView, RefDetails, RefView};
 
 /// Number of branches that a confirmation prompt names.
 const NAMED: usize = 10;
@@ -143,7 +143,7 @@ async fn create(
 
 async fn show(branch: &BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
     let branch = session.client.get_branch(&branch.repository, &branch.reference).await?;
-    session.console.show(&RefView::from(branch)).await?;
+    session.console.show(&RefDetails(branch.into())).await?;
     Ok(Exit::Done)
 }
 

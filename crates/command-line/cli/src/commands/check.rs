@@ -14,6 +14,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::text::ShortId;
 use crate::view::{ChecksView, RunLine, RunView, StatusLine};
 
 /// Arguments of `check`.
@@ -178,7 +179,7 @@ impl Check {
                     .try_filter(|run| std::future::ready(!failed || !run.passed));
                 let mut runs = runs.take(limit.unwrap_or(usize::MAX));
                 while let Some(run) = runs.try_next().await? {
-                    session.console.show(&RunLine::from(run)).await?;
+                    session.console.show_row(&RunLine::from(run)).await?;
                 }
             }
             Action::Show { run } => {
@@ -198,7 +199,7 @@ impl Check {
                 let statuses = session.client.report_status(request).await?;
                 session
                     .console
-                    .note(format_args!("Commit {} has these statuses:", statuses.commit_id.to_hex()));
+                    .note(format_args!("Commit {} has these statuses:", ShortId(statuses.commit_id)));
                 for line in StatusLine::all(statuses) {
                     session.console.report(&line).await?;
                 }
@@ -207,7 +208,7 @@ impl Check {
                 for line in StatusLine::all(
                     session.client.list_statuses(ListStatuses::new(at.repository, at.reference)).await?,
                 ) {
-                    session.console.show(&line).await?;
+                    session.console.show_row(&line).await?;
                 }
             }
         }

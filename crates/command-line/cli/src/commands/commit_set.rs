@@ -14,6 +14,7 @@ use crate::commands::source::read_source;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::text::fit_id;
 
 /// Arguments of `commit-set`.
 #[derive(Debug, Args)]
@@ -96,6 +97,7 @@ impl MemberView {
 
 impl fmt::Display for MemberView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} {}", self.op, self.address, self.commit_id)
+        let commit = fit_id(&self.commit_id, f);
+        write!(f, "{} {} {commit}", self.op, self.address)
     }
 }

@@ -8,7 +8,7 @@ use futures::StreamExt;
 use crate::failure::Failure;
 use crate::hint::is_hidden_conflict;
 use crate::session::Session;
-use crate::text::Count;
+use crate::text::{Count, ShortId};
 use crate::view::ConflictView;
 
 /// Explains the options below the help of a command.
@@ -18,8 +18,12 @@ macro_rules! conflict_help {
 nothing is changed, and the exit code is 1. --take affects only conflicts. It takes precedence
 over --strategy, and the last pattern that matches a path counts. A table that both sides changed
 is taken whole from one side, which drops the other side's new rows. So is a directory that
-`repo options --unit` names. For Delta Lake and the Iceberg catalog, --tables combine keeps the
-rows of both where that is safe.
+`repo options --unit` names.
+
+For tables of Delta Lake and of the Iceberg catalog, --tables combine keeps the changes of both
+sides. It combines appends, compactions, deletes and updates in different partitions, and compatible
+changes of the schema, such as a new nullable column. Changes that contradict each other stay
+conflicts: for example, two updates in one partition.
 
 With --key, the rows of a CSV, TSV or JSON Lines file are combined. Its conflicts are then listed by
 key and column, each with the --take-row that resolves it. --strategy resolves the others, and
@@ -115,8 +119,8 @@ async fn expecting_options(request: &ListConflicts, session: &Session<'_>) -> Op
     let mut refs = CompareRefs::new(repository.clone(), source.clone(), destination);
     refs.two_dot = true;
     let found = session.client.compare_refs(refs).await.ok()?;
-    let (head, source) = (found.destination_commit_id.to_hex(), found.source_commit_id.to_hex());
-    Some(format!("--expect-head {head:.12} --expect-source {source:.12}"))
+    let (head, source) = (ShortId(found.destination_commit_id), ShortId(found.source_commit_id));
+    Some(format!("--expect-head {head} --expect-source {source}"))
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! `consumer`: positions in the change feed that the server keeps.
 
-use std::fmt;
-
 use braid_client::{DeleteConsumer, ListConsumers, SetConsumer};
 use braid_types::{ConsumerName, Position};
 use clap::{Args, Subcommand};
@@ -9,6 +7,7 @@ use futures::TryStreamExt;
 use serde::Serialize;
 
 use crate::address::RepositoryAddress;
+use crate::columns::{TableCell, TableRow};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -59,9 +58,13 @@ struct ConsumerLine {
     lag: u64,
 }
 
-impl fmt::Display for ConsumerLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}  {} behind", self.name, self.position, Count(self.lag, "event"))
+impl TableRow for ConsumerLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("CONSUMER", &self.name),
+            TableCell::new("POSITION", &self.position),
+            TableCell::new("LAG", format!("{} behind", Count(self.lag, "event"))),
+        ]
     }
 }
 
@@ -73,7 +76,7 @@ impl Consumer {
                 let mut consumers = client.list_consumers(ListConsumers { repository: repository.0 });
                 while let Some(found) = consumers.try_next().await? {
                     console
-                        .show(&ConsumerLine {
+                        .show_row(&ConsumerLine {
                             name: found.name.to_string(),
                             position: found.position.to_string(),
                             lag: found.lag,

@@ -118,7 +118,7 @@ impl Erase {
 async fn list(repository: &RepositoryAddress, session: &mut Session<'_>) -> Result<Exit, Failure> {
     let mut erasures = session.client.erasures(&repository.0);
     while let Some(erasure) = erasures.try_next().await? {
-        session.console.show(&ErasureLine::from(&erasure)).await?;
+        session.console.show_row(&ErasureLine::from(&erasure)).await?;
     }
     Ok(Exit::Done)
 }

@@ -1,6 +1,5 @@
 //! `find`: search.
 
-use std::fmt;
 use std::num::NonZeroU32;
 
 use braid_client::{ListItem, Search, SearchHit};
@@ -11,6 +10,7 @@ use serde::Serialize;
 
 use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
+use crate::columns::{TableCell, TableRow};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -58,10 +58,11 @@ struct Hit {
     url: Option<String>,
 }
 
-impl fmt::Display for Hit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.line.fmt(f)?;
-        self.url.iter().try_for_each(|url| write!(f, "  {url}"))
+impl TableRow for Hit {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let mut cells = self.line.list_cells();
+        cells.push(TableCell::optional("URL", self.url.as_ref()));
+        cells
     }
 }
 
@@ -107,7 +108,7 @@ impl Find {
             for SearchHit { object, url, .. } in page.hits.into_iter().take(wanted) {
                 session
                     .console
-                    .show(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
+                    .show_row(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
                     .await?;
             }
         }

@@ -160,7 +160,7 @@ async fn list(session: Session<'_>) -> Result<Exit, Failure> {
         let page = session.client.list_groups(request.clone()).await?;
         let last = page.groups.last().map(|group| group.name.clone()).filter(|_| page.more);
         for group in page.groups {
-            session.console.show(&GroupLine::from(group)).await?;
+            session.console.show_row(&GroupLine::from(group)).await?;
         }
         let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;
@@ -173,7 +173,7 @@ async fn members(group: String, session: Session<'_>) -> Result<Exit, Failure> {
         let page = session.client.list_group_members(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
         for user in page.users {
-            session.console.show(&UserLine::from(user)).await?;
+            session.console.show_row(&UserLine::from(user)).await?;
         }
         let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;

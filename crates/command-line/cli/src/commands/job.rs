@@ -93,7 +93,7 @@ impl List {
         let mut jobs =
             session.client.jobs(request).take(self.limit.map_or(usize::MAX, |limit| limit as usize));
         while let Some(job) = jobs.try_next().await? {
-            session.console.show(&JobLine(job.into())).await?;
+            session.console.show_row(&JobLine(job.into())).await?;
         }
         Ok(())
     }

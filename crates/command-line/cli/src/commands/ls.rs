@@ -49,7 +49,7 @@ impl Ls {
         let mut items = session.client.stream_objects(request).take(self.limit.unwrap_or(usize::MAX));
         let mut shown = Shown::Nothing;
         while let Some(item) = items.next().await {
-            session.console.show(&ListLine::new(item?, self.bytes)).await?;
+            session.console.show_row(&ListLine::new(item?, self.bytes)).await?;
             shown = if self.recursive { Shown::Contents } else { Shown::Names };
         }
         Box::pin(note_prefix(&self.tree, shown, &mut session)).await;

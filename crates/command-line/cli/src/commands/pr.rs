@@ -237,7 +237,7 @@ async fn list(
 ) -> Result<Exit, Failure> {
     let mut pulls = session.client.pull_requests(&repository.0, filter);
     while let Some(pull) = pulls.next().await {
-        session.console.show(&PullLine::from(pull?)).await?;
+        session.console.show_row(&PullLine::from(pull?)).await?;
     }
     Ok(Exit::Done)
 }
@@ -485,7 +485,7 @@ async fn checks(at: PullAddress, session: Session<'_>) -> Result<Exit, Failure> 
         session.console.note("its destination requires no check");
     }
     for check in found.checks {
-        session.console.show(&PullCheckLine::new(check, found.source_commit_id)).await?;
+        session.console.show_row(&PullCheckLine::new(check, found.source_commit_id)).await?;
     }
     Ok(Exit::Done)
 }

@@ -38,7 +38,7 @@ impl Reflog {
         let limit = self.limit.map_or(usize::MAX, |limit| limit as usize);
         let mut entries = session.client.reflog(request).take(limit);
         while let Some(entry) = entries.try_next().await? {
-            session.console.show(&ReflogLine::from(entry)).await?;
+            session.console.show_row(&ReflogLine::from(entry)).await?;
         }
         Ok(Exit::Done)
     }

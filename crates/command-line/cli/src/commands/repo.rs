@@ -169,7 +169,7 @@ async fn create(request: CreateRepository, session: Session<'_>) -> Result<Exit,
 async fn list(prefix: &str, session: Session<'_>) -> Result<Exit, Failure> {
     let mut repositories = session.client.repositories(prefix);
     while let Some(repository) = repositories.next().await {
-        session.console.show(&RepositoryLine::from(repository?)).await?;
+        session.console.show_row(&RepositoryLine::from(repository?)).await?;
     }
     Ok(Exit::Done)
 }

@@ -19,7 +19,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::rule_set::{Changed, Manner, Plan, RuleSet, WithRemoved};
 use crate::session::Session;
-use crate::text::{Count, Plain, Size};
+use crate::text::{Count, Plain, Size, WholeSeconds};
 
 /// The key of the repository's metadata that says which rows its packs have.
 const PACKS_KEY: &str = ".braid.packs";
@@ -116,7 +116,9 @@ impl fmt::Display for OptionsView {
         self.keys.iter().try_for_each(|key| write!(f, "\nkey:              {}", Plain(key)))?;
         self.packs.iter().try_for_each(|rows| write!(f, "\npacks:            {}", Plain(rows)))?;
         self.upload_urls.iter().try_for_each(|kind| write!(f, "\nupload URLs:      {}", Plain(kind)))?;
-        self.storage_copied_at.iter().try_for_each(|time| write!(f, "\nstorage copied:   {}", Plain(time)))
+        self.storage_copied_at
+            .iter()
+            .try_for_each(|time| write!(f, "\nstorage copied:   {}", WholeSeconds(Plain(time))))
     }
 }
 

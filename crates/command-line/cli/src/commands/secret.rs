@@ -172,13 +172,13 @@ impl Kind {
             for binding in
                 self.select(session.client.list_server_bindings(ListServerBindings::default()).await?)
             {
-                session.console.show(&ServerBindingLine::from(binding)).await?;
+                session.console.show_row(&ServerBindingLine::from(binding)).await?;
             }
             return Ok(());
         };
         let all = session.client.list_secrets(ListSecrets::new(repository.0)).await?;
         for one in if self == Self::Host { all.hosts } else { all.secrets } {
-            session.console.show(&SecretLine::from(one)).await?;
+            session.console.show_row(&SecretLine::from(one)).await?;
         }
         Ok(())
     }

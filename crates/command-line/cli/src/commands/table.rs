@@ -108,7 +108,7 @@ async fn list(at: RefAddress, namespace: &Namespace, session: Session<'_>) -> Re
         if let ListItem::Object(object) = item
             && let Some(table) = TableSummary::of(object.path.as_str(), &object.entry)
         {
-            session.console.show(&TableLine(table)).await?;
+            session.console.show_row(&TableLine(table)).await?;
         }
     }
     Ok(())
@@ -125,7 +125,7 @@ async fn log(at: &RefAddress, name: &TableName, session: Session<'_>) -> Result<
         .table()
         .ok_or_else(|| Failure::Usage(format!("'{name}' is a view, which has no snapshots")))?;
     for snapshot in table.history() {
-        session.console.show(&SnapshotLine::from(snapshot)).await?;
+        session.console.show_row(&SnapshotLine::from(snapshot)).await?;
     }
     Ok(())
 }

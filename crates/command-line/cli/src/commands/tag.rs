@@ -9,7 +9,7 @@ use crate::address::{NamedRef, RepositoryAddress, TagAddress, new_ref};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{DeletedRefView, RefLine, RefView};
+use crate::view::{DeletedRefView, RefDetails, RefLine, RefView};
 
 /// Arguments of `tag`.
 #[derive(Debug, Args)]
@@ -91,14 +91,14 @@ async fn create(tag: TagAddress, reference: RefExpression, session: Session<'_>)
 async fn list(repository: &RepositoryAddress, prefix: &str, session: Session<'_>) -> Result<Exit, Failure> {
     let mut tags = session.client.tags(&repository.0, prefix);
     while let Some(tag) = tags.next().await {
-        session.console.show(&RefLine::from(tag?)).await?;
+        session.console.show_row(&RefLine::from(tag?)).await?;
     }
     Ok(Exit::Done)
 }
 
 async fn show(tag: &TagAddress, session: Session<'_>) -> Result<Exit, Failure> {
     let tag = session.client.get_tag(&tag.repository, &tag.reference).await?;
-    session.console.show(&RefView::from(tag)).await?;
+    session.console.show(&RefDetails(tag.into())).await?;
     Ok(Exit::Done)
 }
 

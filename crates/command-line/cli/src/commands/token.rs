@@ -162,7 +162,7 @@ async fn list(owner: &Owner, session: Session<'_>) -> Result<Exit, Failure> {
         let page = session.client.list_tokens(request.clone()).await?;
         let last = page.tokens.last().map(|token| token.id.clone()).filter(|_| page.more);
         for token in page.tokens {
-            session.console.show(&TokenLine::from(token)).await?;
+            session.console.show_row(&TokenLine::from(token)).await?;
         }
         let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;

@@ -205,7 +205,7 @@ async fn list(prefix: String, session: Session<'_>) -> Result<Exit, Failure> {
         let page = session.client.list_users(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
         for user in page.users {
-            session.console.show(&UserLine::from(user)).await?;
+            session.console.show_row(&UserLine::from(user)).await?;
         }
         let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;
@@ -261,7 +261,7 @@ async fn list_keys(user: String, session: Session<'_>) -> Result<Exit, Failure> 
         let page = session.client.list_access_keys(request.clone()).await?;
         let last = page.keys.last().map(|key| key.id.clone()).filter(|_| page.more);
         for key in page.keys {
-            session.console.show(&KeyLine::from(key)).await?;
+            session.console.show_row(&KeyLine::from(key)).await?;
         }
         let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;

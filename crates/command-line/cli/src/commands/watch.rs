@@ -12,7 +12,7 @@ use super::watched::Watched;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::Plain;
+use crate::text::{Plain, ShortId};
 
 /// Number of events printed before a consumer's position is stored.
 const CHUNK: usize = 500;
@@ -97,7 +97,7 @@ impl fmt::Display for EventLine<'_> {
         let Event { time, kind, user, reference, source, path, commit, message, .. } = self.1;
         write!(f, "{}  {:<18}", time.whole_seconds(), kind.name())?;
         let (commit, arrow) = (
-            commit.map(|id| format!("{:.12}", id.to_hex())).unwrap_or_default(),
+            commit.map(|id| ShortId(id).to_string()).unwrap_or_default(),
             if source.is_empty() { "" } else { "->" },
         );
         let parts =

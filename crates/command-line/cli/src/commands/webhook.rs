@@ -11,10 +11,11 @@ use serde::Serialize;
 use super::watched::Watched;
 use crate::address::RepositoryAddress;
 use crate::arguments::not_blank;
+use crate::columns::{TableCell, TableRow};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::{Count, Plain};
+use crate::text::{Count, WholeSeconds};
 
 /// Send changes to HTTP endpoints
 #[derive(Debug, Args)]
@@ -123,17 +124,15 @@ impl From<WebhookStatus> for WebhookLine {
     }
 }
 
-impl fmt::Display for WebhookLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}  {}  {} behind  {}",
-            self.name,
-            Plain(&self.url),
-            Count(self.lag, "event"),
-            Count(self.dead_letters, "dead letter")
-        )?;
-        self.error.iter().try_for_each(|error| write!(f, "  {}", Plain(error)))
+impl TableRow for WebhookLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("WEBHOOK", &self.name),
+            TableCell::new("URL", &self.url),
+            TableCell::new("LAG", format!("{} behind", Count(self.lag, "event"))),
+            TableCell::new("UNDELIVERED", Count(self.dead_letters, "dead letter")),
+            TableCell::optional("ERROR", self.error.as_ref()),
+        ]
     }
 }
 
@@ -145,11 +144,14 @@ struct LetterLine {
     event: serde_json::Value,
 }
 
-impl fmt::Display for LetterLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [kind, subject] =
-            ["type", "subject"].map(|name| Plain(self.event[name].as_str().unwrap_or_default()));
-        write!(f, "{}  {kind}  {subject}  {}", self.time, Plain(self.error.as_deref().unwrap_or("delivered")))
+impl TableRow for LetterLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("TIME", WholeSeconds(&self.time)),
+            TableCell::optional("EVENT", self.event["type"].as_str()),
+            TableCell::optional("SUBJECT", self.event["subject"].as_str()),
+            TableCell::new("RESULT", self.error.as_deref().unwrap_or("delivered")),
+        ]
     }
 }
 
@@ -173,7 +175,7 @@ impl Webhook {
             Action::List { repository } => {
                 let mut webhooks = client.list_webhooks(ListWebhooks { repository: repository.0 });
                 while let Some(status) = webhooks.try_next().await? {
-                    session.console.show(&WebhookLine::from(status)).await?;
+                    session.console.show_row(&WebhookLine::from(status)).await?;
                 }
             }
             Action::Secret { repository, name } => {
@@ -206,13 +208,17 @@ async fn dead_letters(request: ReadDeadLetters, session: Session<'_>) -> Result<
         }
         session
             .console
-            .show(&LetterLine {
+            .show_row(&LetterLine {
                 id,
                 time: time.to_string(),
                 error,
                 event: serde_json::from_str(&body).unwrap_or_default(),
             })
             .await?;
+        // Each delivery can take seconds.
+        if request.redeliver {
+            session.console.flush().await?;
+        }
     }
     Ok(exit)
 }

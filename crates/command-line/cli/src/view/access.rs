@@ -6,6 +6,7 @@ use braid_client::{Access, AccessDecision, Grant, Group, GroupBinding, Policy, S
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::columns::{TableCell, TableRow};
 use crate::text::Plain;
 
 #[derive(Serialize)]
@@ -93,10 +94,15 @@ impl From<Group> for GroupLine {
     }
 }
 
+impl TableRow for GroupLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![TableCell::new("GROUP", &self.name), TableCell::new("DESCRIPTION", &self.description)]
+    }
+}
+
 impl fmt::Display for GroupLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let gap = if self.description.is_empty() { "" } else { "  " };
-        write!(f, "{}{gap}{}", Plain(&self.name), Plain(&self.description))
+        f.write_str(&self.format_line())
     }
 }
 

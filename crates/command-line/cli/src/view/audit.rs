@@ -1,11 +1,10 @@
 //! Records of the audit log.
 
-use std::fmt;
-
 use braid_client::AuditRecord;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::WholeSeconds;
 
 /// A record, on one line.
 #[derive(Serialize)]
@@ -49,8 +48,8 @@ impl From<AuditRecord> for AuditLine {
     }
 }
 
-impl fmt::Display for AuditLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for AuditLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let names = [&*self.repository, &self.reference, &self.path];
         let mut place = names.into_iter().filter(|name| !name.is_empty()).collect::<Vec<_>>().join("/");
         place += if !self.is_prefix {
@@ -60,15 +59,16 @@ impl fmt::Display for AuditLine {
         } else {
             "*"
         };
-        let user = if self.user.is_empty() { "-" } else { &self.user };
-        let token =
-            if self.token_id.is_empty() { String::new() } else { format!("with token {}", self.token_id) };
-        let fields =
-            [user, &self.result, &self.operation, &self.action, &place, &self.resource, &self.detail, &token];
-        f.write_str(&self.time)?;
-        fields
-            .into_iter()
-            .filter(|field| !field.is_empty())
-            .try_for_each(|field| write!(f, "  {}", Plain(field)))
+        vec![
+            TableCell::new("TIME", WholeSeconds(&self.time)),
+            TableCell::new("USER", if self.user.is_empty() { "-" } else { &self.user }),
+            TableCell::new("RESULT", &self.result),
+            TableCell::new("OPERATION", &self.operation),
+            TableCell::new("ACTION", &self.action),
+            TableCell::new("PLACE", place),
+            TableCell::new("RESOURCE", &self.resource),
+            TableCell::new("DETAIL", &self.detail),
+            TableCell::new("TOKEN", &self.token_id).labelled("with token"),
+        ]
     }
 }

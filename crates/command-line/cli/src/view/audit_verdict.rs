@@ -7,7 +7,7 @@ use braid_types::Time;
 use serde::Serialize;
 
 use crate::exit::Exit;
-use crate::text::Plain;
+use crate::text::{Plain, WholeSeconds};
 
 /// A fault, or a note on what the chain does not prove.
 #[derive(Serialize)]
@@ -100,10 +100,11 @@ impl fmt::Display for AuditVerdict {
             f,
             "{verdict}\nFiles: {files}, unsigned: {unsigned}, unverified: {unverified}, faults: {faults}"
         )?;
+        let show = |time: &Option<String>| time.as_ref().map(|time| WholeSeconds(time).to_string());
         let lines = [
-            ("Signed since", &self.summary.signed_since),
-            ("Expired before", &self.summary.expired_before),
-            ("Not sealed yet, and so unprotected, are records since", &self.summary.unsealed_since),
+            ("Signed since", &show(&self.summary.signed_since)),
+            ("Expired before", &show(&self.summary.expired_before)),
+            ("Not sealed yet, and so unprotected, are records since", &show(&self.summary.unsealed_since)),
             ("Public key", &self.summary.public_key),
             ("Checkpoint", &self.summary.checkpoint),
         ];

@@ -5,7 +5,7 @@ use std::fmt;
 use braid_client::Backup;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow, TextTable};
 
 /// A backup, on one line.
 #[derive(Serialize)]
@@ -28,9 +28,31 @@ impl From<Backup> for BackupLine {
     }
 }
 
+impl BackupLine {
+    /// Returns the table that a terminal gets, without a final newline.
+    pub fn format_table(backups: &[Self]) -> String {
+        let mut table = TextTable::default();
+        for backup in backups {
+            table.add(backup);
+        }
+        table.take_lines().trim_end().to_owned()
+    }
+}
+
+impl TableRow for BackupLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("BACKUP", &self.name),
+            TableCell::new("STATE", &self.state),
+            TableCell::new("SIZE", format!("{} records", self.records)),
+            TableCell::optional("LOCATION", self.failure.is_empty().then_some(&self.location)),
+            TableCell::new("ERROR", &self.failure),
+        ]
+    }
+}
+
 impl fmt::Display for BackupLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let last = if self.failure.is_empty() { &self.location } else { &self.failure };
-        write!(f, "{}  {}  {} records  {}", Plain(&self.name), Plain(&self.state), self.records, Plain(last))
+        f.write_str(&self.format_line())
     }
 }

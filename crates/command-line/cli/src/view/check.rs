@@ -8,7 +8,8 @@ use braid_client::{Approval, CheckResult, CheckRun, Checks, Statuses};
 use braid_types::TimeTaken;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, ShortId, WholeSeconds};
 
 /// A repository's checks. As text, they can be set again.
 #[derive(Serialize)]
@@ -133,10 +134,11 @@ impl fmt::Display for RunView {
         writeln!(f, "run {}", Plain(&self.id))?;
         writeln!(f, "event:   {} of {}{}", Plain(&self.event), Plain(&self.branch), Plain(&self.tag))?;
         if !self.commit_id.is_empty() {
+            // A commit that a check has refused can be read only by its whole id.
             writeln!(f, "commit:  {}", self.commit_id)?;
         }
         writeln!(f, "user:    {}", Plain(&self.user))?;
-        writeln!(f, "started: {}", self.started_at)?;
+        writeln!(f, "started: {}", WholeSeconds(&self.started_at))?;
         writeln!(f, "took:    {}", show_millis(self.duration_ms))?;
         write!(f, "verdict: {}", self.verdict())?;
         for result in &self.results {
@@ -160,22 +162,20 @@ impl From<CheckRun> for RunLine {
     }
 }
 
-impl fmt::Display for RunLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for RunLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let Self(run) = self;
-        write!(
-            f,
-            "{}  {}  {:>7}  {}  {}  {}{}",
-            run.id,
-            run.started_at,
-            show_millis(run.duration_ms),
-            run.verdict(),
-            Plain(&run.event),
-            Plain(&run.branch),
-            Plain(&run.tag)
-        )?;
-        let mut failed = run.results.iter().filter(|result| result.status == "failed");
-        failed.try_for_each(|result| write!(f, "  {}", Plain(&result.name)))
+        let failed = run.results.iter().filter(|result| result.status == "failed");
+        let failed: Vec<_> = failed.map(|result| result.name.as_str()).collect();
+        vec![
+            TableCell::new("RUN", &run.id),
+            TableCell::new("STARTED", &run.started_at),
+            TableCell::new("TOOK", show_millis(run.duration_ms)).right_aligned(7),
+            TableCell::new("VERDICT", run.verdict()),
+            TableCell::new("EVENT", &run.event),
+            TableCell::new("REF", format!("{}{}", run.branch, run.tag)),
+            TableCell::new("FAILED", failed.join("  ")),
+        ]
     }
 }
 
@@ -197,7 +197,7 @@ impl From<Approval> for ApprovalLine {
 impl fmt::Display for ApprovalLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let void = if self.current { "" } else { ", which is outdated or counts for no check" };
-        write!(f, "{} approved {}{void}", Plain(&self.user), &self.commit_id[..12])
+        write!(f, "{} approved {}{void}", Plain(&self.user), ShortId(&self.commit_id))
     }
 }
 
@@ -225,13 +225,21 @@ impl StatusLine {
     }
 }
 
+impl TableRow for StatusLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("STATE", &self.state).padded(7),
+            TableCell::new("NAME", &self.name),
+            TableCell::new("USER", &self.user).labelled("by"),
+            TableCell::new("REPORTED", WholeSeconds(&self.reported_at)),
+            TableCell::new("DESCRIPTION", &self.description),
+        ]
+    }
+}
+
 impl fmt::Display for StatusLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let line = format!(
-            "{:<7}  {}  by {}  {}  {}",
-            self.state, self.name, self.user, self.reported_at, self.description
-        );
-        write!(f, "{}", Plain(line.trim_end()))
+        f.write_str(&self.format_line())
     }
 }
 

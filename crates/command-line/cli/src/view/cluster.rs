@@ -7,7 +7,8 @@ use braid_client::{
 };
 use serde::Serialize;
 
-use crate::text::{Plain, Size};
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, Size, WholeSeconds};
 
 /// A process of the installation, on one line.
 #[derive(Serialize)]
@@ -32,21 +33,18 @@ impl From<ClusterNode> for NodeLine {
     }
 }
 
-impl fmt::Display for NodeLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let version = self.version.as_deref().unwrap_or("unknown");
-        let line = format!("{:<7}  {:<11}  {version:<7}  {}", self.state, self.role, self.address);
-        write!(f, "{}", Plain(&line))?;
-        let details = [
-            ("host", &self.host),
-            ("zone", &self.zone),
-            ("started", &self.started_at),
-            ("seen", &self.last_seen_at),
-        ];
-        for (label, value) in details {
-            value.iter().try_for_each(|value| write!(f, "  {label} {}", Plain(value)))?;
-        }
-        Ok(())
+impl TableRow for NodeLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("STATE", self.state).padded(7),
+            TableCell::new("ROLE", &self.role).padded(11),
+            TableCell::new("VERSION", self.version.as_deref().unwrap_or("unknown")).padded(7),
+            TableCell::new("ADDRESS", &self.address),
+            TableCell::optional("HOST", self.host.as_ref()).labelled("host"),
+            TableCell::optional("ZONE", self.zone.as_ref()).labelled("zone"),
+            TableCell::optional("STARTED", self.started_at.as_ref().map(WholeSeconds)).labelled("started"),
+            TableCell::optional("SEEN", self.last_seen_at.as_ref().map(WholeSeconds)).labelled("seen"),
+        ]
     }
 }
 
@@ -104,35 +102,25 @@ impl From<WorkerFigures> for FiguresView {
     }
 }
 
-impl fmt::Display for WorkerLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<7}  {}", self.state, Plain(&self.address))?;
-        if let Some(zone) = &self.zone {
-            write!(f, "  zone {}", Plain(zone))?;
-        }
-        if let Some(figures) = &self.figures {
-            write!(f, "  {figures}")?;
-        }
-        match &self.failure {
-            Some(failure) => write!(f, "  no answer: {}", Plain(failure)),
-            None => Ok(()),
-        }
-    }
-}
-
-impl fmt::Display for FiguresView {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.computes {
-            f.write_str("computes  ")?;
-        }
-        write!(f, "memory {} of {}", Size(self.memory_bytes), Size(self.memory_limit_bytes))?;
-        if self.disk_limit_bytes > 0 {
-            write!(f, "  disk {} of {}", Size(self.disk_bytes), Size(self.disk_limit_bytes))?;
-        }
-        match self.hit_rate {
-            Some(rate) => write!(f, "  hits {:.1}%", rate * 100.0),
-            None => Ok(()),
-        }
+impl TableRow for WorkerLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let figures = self.figures.as_ref();
+        let show_use = |bytes: u64, limit: u64| format!("{} of {}", Size(bytes), Size(limit));
+        let memory = figures.map(|figures| show_use(figures.memory_bytes, figures.memory_limit_bytes));
+        let disk = figures
+            .filter(|figures| figures.disk_limit_bytes > 0)
+            .map(|figures| show_use(figures.disk_bytes, figures.disk_limit_bytes));
+        let hits = figures.and_then(|figures| figures.hit_rate).map(|rate| format!("{:.1}%", rate * 100.0));
+        vec![
+            TableCell::new("STATE", self.state).padded(7),
+            TableCell::new("ADDRESS", &self.address),
+            TableCell::optional("ZONE", self.zone.as_ref()).labelled("zone"),
+            TableCell::optional("WORK", figures.filter(|figures| figures.computes).map(|_| "computes")),
+            TableCell::optional("MEMORY", memory).labelled("memory"),
+            TableCell::optional("DISK", disk).labelled("disk"),
+            TableCell::optional("HITS", hits).labelled("hits"),
+            TableCell::optional("ERROR", self.failure.as_ref()).labelled("no answer:"),
+        ]
     }
 }
 
@@ -171,10 +159,14 @@ impl From<ClusterCoordinator> for CoordinatorLine {
     }
 }
 
-impl fmt::Display for CoordinatorLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (id, address) = (Plain(&self.id), Plain(&self.address));
-        write!(f, "{:<8}  {address}  log {}  id {id}", self.role, self.last_log_index)
+impl TableRow for CoordinatorLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("ROLE", self.role).padded(8),
+            TableCell::new("ADDRESS", &self.address),
+            TableCell::new("LOG", self.last_log_index).labelled("log"),
+            TableCell::new("ID", &self.id).labelled("id"),
+        ]
     }
 }
 

@@ -8,7 +8,7 @@ use braid_types::{BranchName, RepositoryName};
 use serde::Serialize;
 
 use super::RunView;
-use crate::text::Plain;
+use crate::text::{Plain, WholeSeconds, fit_id};
 
 /// A commit, in full.
 #[derive(Serialize)]
@@ -63,10 +63,11 @@ impl fmt::Display for CommitView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "commit {}", self.id)?;
         if self.parents.len() > 1 {
-            writeln!(f, "merge:     {}", self.parents.join(" "))?;
+            let parents: Vec<_> = self.parents.iter().map(|id| fit_id(id, f)).collect();
+            writeln!(f, "merge:     {}", parents.join(" "))?;
         }
         writeln!(f, "committer: {}", Plain(&self.committer))?;
-        writeln!(f, "date:      {}", self.created_at)?;
+        writeln!(f, "date:      {}", WholeSeconds(&self.created_at))?;
         for (key, value) in &self.metadata {
             writeln!(f, "metadata:  {} = {}", Plain(key), Plain(value))?;
         }
@@ -120,7 +121,8 @@ impl From<CommitInfo> for CommitLine {
 
 impl fmt::Display for CommitLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.commit.id, Plain(self.commit.message.lines().next().unwrap_or_default()))?;
+        let id = fit_id(&self.commit.id, f);
+        write!(f, "{id} {}", Plain(self.commit.message.lines().next().unwrap_or_default()))?;
         match &self.branch {
             Some(CommittedTo { repository, branch }) => write!(f, " (braid://{repository}/{branch})"),
             None => Ok(()),

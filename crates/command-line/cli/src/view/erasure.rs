@@ -8,6 +8,7 @@ use braid_client::{
 };
 use serde::Serialize;
 
+use crate::columns::{TableCell, TableRow};
 use crate::exit::Exit;
 use crate::text::{Count, Plain, Size};
 
@@ -54,12 +55,19 @@ impl<'a> From<&'a Erasure> for ErasureLine<'a> {
     }
 }
 
-impl fmt::Display for ErasureLine<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = Plain(self.state).to_string();
-        let time = self.requested_at.as_deref().unwrap_or("-");
-        write!(f, "{}  {state:<17}  {time}  {}  {}", self.id, Plain(self.requested_by), Plain(self.reason))?;
-        if self.content_remains { write!(f, "  ({})", remaining(self.verdict)) } else { Ok(()) }
+impl TableRow for ErasureLine<'_> {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("ERASURE", &self.id),
+            TableCell::new("STATE", self.state).padded(17),
+            TableCell::new("REQUESTED", self.requested_at.as_deref().unwrap_or("-")),
+            TableCell::new("USER", self.requested_by),
+            TableCell::new("REASON", self.reason),
+            TableCell::optional(
+                "NOTE",
+                self.content_remains.then(|| format!("({})", remaining(self.verdict))),
+            ),
+        ]
     }
 }
 
@@ -358,10 +366,20 @@ impl From<LegalHold> for HoldLine {
     }
 }
 
+impl TableRow for HoldLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("CREATED", self.created_at.as_deref().unwrap_or("-")),
+            TableCell::new("USER", &self.user),
+            TableCell::new("PATH", held(&self.path)),
+            TableCell::new("REASON", &self.reason),
+        ]
+    }
+}
+
 impl fmt::Display for HoldLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let time = self.created_at.as_deref().unwrap_or("-");
-        write!(f, "{time}  {}  {}  {}", Plain(&self.user), held(&self.path), Plain(&self.reason))
+        f.write_str(&self.format_line())
     }
 }
 

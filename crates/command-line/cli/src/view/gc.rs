@@ -7,7 +7,7 @@ use braid_client::{BranchExpiryRule, GcPlan, IdleBranch, RefShare, Retention};
 use braid_types::{Garbage, GcShare, GcState, GcStatus, RecentGarbage, RefKind, RepositoryName};
 use serde::Serialize;
 
-use crate::text::{Count, Plain, Size};
+use crate::text::{Count, Plain, Size, WholeSeconds};
 
 /// Number of a plan's shares shown in text output.
 const SHOWN_SHARES: usize = 10;
@@ -81,7 +81,7 @@ impl fmt::Display for GcStatusView {
             writeln!(f, "{HELD}")?;
         }
         write!(f, "state:         {}", self.state)?;
-        let Some(started) = &self.started_at else { return Ok(()) };
+        let Some(started) = self.started_at.as_ref().map(WholeSeconds) else { return Ok(()) };
         write!(f, "\nstarted:       {started}\nread:          {}", Count(self.files_read, "tree file"))?;
         write!(f, "\ndeleted:       {}\nin quarantine: {}", self.deleted, self.quarantined)?;
         self.note.iter().try_for_each(|note| write!(f, "\nnote:          {}", Plain(note)))
@@ -209,9 +209,10 @@ impl fmt::Display for GcPlanView {
         if let RecentView { objects, bytes, until: Some(until) } = &self.recent {
             write!(
                 f,
-                "\ntoo recent:      {}: {}, which GC keeps until {until}",
+                "\ntoo recent:      {}: {}, which GC keeps until {}",
                 Size(*bytes),
-                Count(*objects, "object")
+                Count(*objects, "object"),
+                WholeSeconds(until)
             )?;
         }
         self.write_rules(f)?;

@@ -5,6 +5,7 @@ use std::fmt;
 use braid_client::Job;
 use serde::Serialize;
 
+use crate::columns::{TableCell, TableRow};
 use crate::text::Plain;
 
 /// A job, with one field on each line.
@@ -52,18 +53,17 @@ impl fmt::Display for JobView {
 #[derive(Serialize)]
 pub(crate) struct JobLine(pub(crate) JobView);
 
-impl fmt::Display for JobLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for JobLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let job = &self.0;
-        let started = job.started_at.as_deref().unwrap_or("-");
-        write!(
-            f,
-            "{:<9}  {started:<20}  {:<24}  ",
-            Plain(&job.state).to_string(),
-            Plain(&job.id).to_string()
-        )?;
-        write!(f, "{}  {}", Plain(job.user.as_deref().unwrap_or("-")), Plain(&job.progress))?;
-        job.error.iter().try_for_each(|error| write!(f, "  {}", Plain(error)))
+        vec![
+            TableCell::new("STATE", &job.state).padded(9),
+            TableCell::new("STARTED", job.started_at.as_deref().unwrap_or("-")).padded(20),
+            TableCell::new("JOB", &job.id).padded(24),
+            TableCell::new("USER", job.user.as_deref().unwrap_or("-")),
+            TableCell::new("PROGRESS", &job.progress),
+            TableCell::optional("ERROR", job.error.as_ref()),
+        ]
     }
 }
 

@@ -6,7 +6,8 @@ use braid_client::{Login, TemporaryCredentials, TokenInfo};
 use serde::Serialize;
 
 use super::access::GrantView;
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, WholeSeconds};
 
 /// Writes a line for a shell.
 fn export(f: &mut fmt::Formatter<'_>, variable: &str, value: &str) -> fmt::Result {
@@ -33,7 +34,7 @@ impl fmt::Display for LoginView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.token {
             Some(token) => export(f, "BRAID_TOKEN", token),
-            None => write!(f, "signed in as {} until {}", Plain(&self.user), self.expires_at),
+            None => write!(f, "signed in as {} until {}", Plain(&self.user), WholeSeconds(&self.expires_at)),
         }
     }
 }
@@ -78,7 +79,7 @@ impl fmt::Display for TokenView {
         if !self.id.is_empty() {
             writeln!(f, "# id {}", Plain(&self.id))?;
         }
-        write!(f, "# valid until {}", self.expires_at)
+        write!(f, "# valid until {}", WholeSeconds(&self.expires_at))
     }
 }
 
@@ -126,20 +127,19 @@ impl From<TokenInfo> for TokenLine {
     }
 }
 
-impl fmt::Display for TokenLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}  expires {}", self.created_at, Plain(&self.id), self.expires_at)?;
-        match self.scopes.last() {
-            Some(scope) => write!(f, "  {scope}")?,
-            None => f.write_str("  session")?,
-        }
+impl TableRow for TokenLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let scope = self.scopes.last().map_or_else(|| "session".to_owned(), ToString::to_string);
         let maker = if self.parent_id.is_empty() { &self.access_key_id } else { &self.parent_id };
-        for (label, value) in [("made from", maker), ("at", &self.address)] {
-            if !value.is_empty() {
-                write!(f, "  {label} {}", Plain(value))?;
-            }
-        }
-        f.write_str(if self.current { "  (this one)" } else { "" })
+        vec![
+            TableCell::new("CREATED", WholeSeconds(&self.created_at)),
+            TableCell::new("ID", &self.id),
+            TableCell::new("EXPIRES", WholeSeconds(&self.expires_at)).labelled("expires"),
+            TableCell::new("SCOPE", scope),
+            TableCell::new("MADE FROM", maker).labelled("made from"),
+            TableCell::new("ADDRESS", &self.address).labelled("at"),
+            TableCell::optional("NOTE", self.current.then_some("(this one)")),
+        ]
     }
 }
 

@@ -61,7 +61,7 @@ pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
 pub(crate) use pull::{CommentView, PullCheckLine, PullLine, PullView};
 pub(crate) use reference::{
-    BranchLine, DeletedRefView, DeletedView, MergeBaseView, MovedView, RefLine, RefView,
+    BranchLine, DeletedRefView, DeletedView, MergeBaseView, MovedView, RefDetails, RefLine, RefView,
 };
 pub(crate) use reflog::ReflogLine;
 pub(crate) use refs_dump::{DumpView, RefsProgressView, RestoreView};

@@ -6,7 +6,8 @@ use std::fmt;
 use braid_client::{ListItem, Object};
 use serde::Serialize;
 
-use crate::text::{Plain, Size};
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, Size, WholeSeconds};
 
 /// JSON form of an object.
 #[derive(Serialize)]
@@ -53,7 +54,7 @@ impl fmt::Display for ObjectView {
         let object = &self.0;
         writeln!(f, "path:         {}", Plain(&object.path))?;
         writeln!(f, "size:         {} ({} bytes)", Size(object.size), object.size)?;
-        writeln!(f, "mtime:        {}", object.mtime)?;
+        writeln!(f, "mtime:        {}", WholeSeconds(&object.mtime))?;
         writeln!(f, "checksum:     {}", Plain(&object.checksum))?;
         writeln!(f, "generation:   {}", object.generation)?;
         writeln!(f, "content type: {}", Plain(&object.content_type))?;
@@ -91,34 +92,20 @@ impl ListLine {
     }
 }
 
-impl fmt::Display for ListLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for ListLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let (kind, size, mtime, path) = match self {
             Self::Object { object, bytes } => {
                 let size = if *bytes { object.size.to_string() } else { Size(object.size).to_string() };
-                ("object", size, seconds(&object.mtime), &object.path)
+                ("object", size, object.mtime.as_str(), &object.path)
             }
-            Self::CommonPrefix { common_prefix } => ("prefix", "-".into(), "-".into(), common_prefix),
+            Self::CommonPrefix { common_prefix } => ("prefix", "-".into(), "-", common_prefix),
         };
-        write!(f, "{kind}  {size:>12}  {mtime:<20}  {}", Plain(path))
-    }
-}
-
-/// Removes the fractional seconds from a time.
-fn seconds(time: &str) -> String {
-    match time.split_once('.') {
-        Some((whole, _)) => format!("{whole}Z"),
-        None => time.to_owned(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn fractions_of_seconds_are_left_out_of_listings() {
-        assert_eq!(seconds("2026-01-31T12:00:00.123456789Z"), "2026-01-31T12:00:00Z");
-        assert_eq!(seconds("2026-01-31T12:00:00Z"), "2026-01-31T12:00:00Z");
+        vec![
+            TableCell::new("KIND", kind),
+            TableCell::new("SIZE", size).right_aligned(12),
+            TableCell::new("MODIFIED", WholeSeconds(mtime)).padded(20),
+            TableCell::new("PATH", path),
+        ]
     }
 }

@@ -9,7 +9,8 @@ use braid_types::CommitId;
 use serde::Serialize;
 
 use super::ApprovalLine;
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, WholeSeconds, fit_id};
 
 /// A pull request, in full.
 #[derive(Serialize)]
@@ -53,8 +54,8 @@ impl PullView {
         self.number.map_or_else(|| self.id.clone(), |number| format!("#{number}"))
     }
 
-    fn write_obstacle(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.obstacle.map_or(Ok(()), |obstacle| write!(f, " ({})", obstacle.replace('_', " ")))
+    fn format_obstacle(&self) -> String {
+        self.obstacle.map(|obstacle| format!(" ({})", obstacle.replace('_', " "))).unwrap_or_default()
     }
 
     pub(crate) fn with_approvals(self, approvals: Vec<Approval>) -> Self {
@@ -101,16 +102,17 @@ impl fmt::Display for PullView {
         writeln!(f, "title:   {}", Plain(&self.title))?;
         writeln!(f, "merges:  {} into {}", self.source, self.destination)?;
         writeln!(f, "author:  {}", Plain(&self.author))?;
-        writeln!(f, "created: {}", self.created_at)?;
-        write!(f, "status:  {}", self.status)?;
-        self.write_obstacle(f)?;
+        writeln!(f, "created: {}", WholeSeconds(&self.created_at))?;
+        write!(f, "status:  {}{}", self.status, self.format_obstacle())?;
         if let Some(at) = &self.closed_at {
-            write!(f, " {at}")?;
+            write!(f, " {}", WholeSeconds(at))?;
         }
         if let Some(commit) = &self.merged_commit_id {
+            let commit = fit_id(commit, f);
             write!(f, "\ncommit:  {commit}")?;
         }
         if let Some(head) = &self.source_commit_id {
+            // It stays whole, because approvals and merges are tied to it.
             write!(f, "\nsource:  {head}")?;
         }
         if self.has_hidden_changes == Some(true) {
@@ -140,18 +142,15 @@ impl From<PullRequest> for PullLine {
     }
 }
 
-impl fmt::Display for PullLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for PullLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let Self(pull) = self;
-        let (source, destination) = (&pull.source, &pull.destination);
-        write!(
-            f,
-            "{:<4}  {:<6}  {source} into {destination}  {}",
-            pull.label(),
-            pull.status,
-            Plain(&pull.title)
-        )?;
-        pull.write_obstacle(f)
+        vec![
+            TableCell::new("ID", pull.label()).padded(4),
+            TableCell::new("STATUS", pull.status).padded(6),
+            TableCell::new("MERGES", format!("{} into {}", pull.source, pull.destination)),
+            TableCell::new("TITLE", format!("{}{}", pull.title, pull.format_obstacle())),
+        ]
     }
 }
 
@@ -173,7 +172,7 @@ impl From<Comment> for CommentView {
 
 impl fmt::Display for CommentView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}  {}", self.id, self.created_at, Plain(&self.user))?;
+        write!(f, "{}  {}  {}", self.id, WholeSeconds(&self.created_at), Plain(&self.user))?;
         self.text.lines().try_for_each(|line| write!(f, "\n    {}", Plain(line)))
     }
 }
@@ -198,12 +197,13 @@ impl PullCheckLine {
     }
 }
 
-impl fmt::Display for PullCheckLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<8}  {}", self.state, Plain(&self.name))?;
-        if !self.detail.is_empty() {
-            write!(f, ": {}", Plain(&self.detail))?;
-        }
-        self.run_id.iter().try_for_each(|run| write!(f, " (run {run})"))
+impl TableRow for PullCheckLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let separator = if self.detail.is_empty() { "" } else { ": " };
+        let run = self.run_id.as_ref().map(|run| format!(" (run {run})")).unwrap_or_default();
+        vec![
+            TableCell::new("STATE", &self.state).padded(8),
+            TableCell::new("CHECK", format!("{}{separator}{}{run}", self.name, self.detail)),
+        ]
     }
 }

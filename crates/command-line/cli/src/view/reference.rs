@@ -6,7 +6,8 @@ use braid_client::{Branch, MergeBase, Tag};
 use braid_types::CommitId;
 use serde::Serialize;
 
-use crate::text::{Plain, ShortId};
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, ShortId, fit_id};
 
 /// A branch or a tag, in full.
 #[derive(Serialize)]
@@ -30,7 +31,19 @@ impl From<Tag> for RefView {
 impl fmt::Display for RefView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "name:   {}", Plain(&self.name))?;
-        write!(f, "commit: {}", self.commit_id)
+        let commit = fit_id(&self.commit_id, f);
+        write!(f, "commit: {commit}")
+    }
+}
+
+/// A branch or a tag that was looked up. Its commit is the answer, so a terminal gets the whole id too.
+#[derive(Serialize)]
+#[serde(transparent)]
+pub(crate) struct RefDetails(pub(crate) RefView);
+
+impl fmt::Display for RefDetails {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.0)
     }
 }
 
@@ -45,9 +58,9 @@ impl<T: Into<RefView>> From<T> for RefLine {
     }
 }
 
-impl fmt::Display for RefLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}", self.0.commit_id, Plain(&self.0.name))
+impl TableRow for RefLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![TableCell::of_commit(&self.0.commit_id), TableCell::new("NAME", &self.0.name).padded(20)]
     }
 }
 
@@ -66,13 +79,11 @@ impl From<Branch> for BranchLine {
     }
 }
 
-impl fmt::Display for BranchLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let RefLine(RefView { name, commit_id }) = &self.branch;
-        match &self.last_activity {
-            Some(time) => write!(f, "{commit_id}  {name:<20}  {time}"),
-            None => self.branch.fmt(f),
-        }
+impl TableRow for BranchLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let mut cells = self.branch.list_cells();
+        cells.push(TableCell::optional("LAST ACTIVITY", self.last_activity.as_ref()));
+        cells
     }
 }
 
@@ -93,7 +104,8 @@ impl MovedView {
 impl fmt::Display for MovedView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.branch.fmt(f)?;
-        self.old_commit_id.iter().try_for_each(|id| write!(f, "\nwas:    {id}"))
+        let former = self.old_commit_id.as_deref().map(|id| fit_id(id, f));
+        former.iter().try_for_each(|id| write!(f, "\nwas:    {id}"))
     }
 }
 

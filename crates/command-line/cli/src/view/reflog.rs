@@ -1,20 +1,17 @@
 //! Entries of the reflog.
 
-use std::fmt;
-
 use braid_client::ReflogEntry;
-use braid_types::{RefKind, Time};
+use braid_types::RefKind;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{ShortId, WholeSeconds};
 
 /// An entry, on one line.
 #[derive(Serialize)]
 pub(crate) struct ReflogLine {
     /// With fractions of a second, so that it names the entry's commit in a ref expression.
     time: String,
-    #[serde(skip)]
-    whole_seconds: Time,
     name: String,
     kind: &'static str,
     action: String,
@@ -27,7 +24,6 @@ impl From<ReflogEntry> for ReflogLine {
     fn from(entry: ReflogEntry) -> Self {
         Self {
             time: entry.time.to_string(),
-            whole_seconds: entry.time.whole_seconds(),
             name: entry.name,
             kind: if entry.kind == RefKind::Tag { "tag" } else { "branch" },
             action: entry.action,
@@ -38,12 +34,17 @@ impl From<ReflogEntry> for ReflogLine {
     }
 }
 
-impl fmt::Display for ReflogLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let before = self.old_commit_id.as_deref().unwrap_or("-");
-        let after = self.commit_id.as_deref().unwrap_or("-");
-        write!(f, "{}  {before:<12.12}  {after:<12.12}  ", self.whole_seconds)?;
-        write!(f, "{} {}: {}", self.kind, Plain(&self.name), Plain(&self.action))?;
-        if self.user.is_empty() { Ok(()) } else { write!(f, " by {}", Plain(&self.user)) }
+impl TableRow for ReflogLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let by = if self.user.is_empty() { "" } else { " by " };
+        vec![
+            TableCell::new("TIME", WholeSeconds(&self.time)),
+            TableCell::new("FROM", ShortId(self.old_commit_id.as_deref().unwrap_or("-"))).padded(12),
+            TableCell::new("TO", ShortId(self.commit_id.as_deref().unwrap_or("-"))).padded(12),
+            TableCell::new(
+                "CHANGE",
+                format!("{} {}: {}{by}{}", self.kind, self.name, self.action, self.user),
+            ),
+        ]
     }
 }

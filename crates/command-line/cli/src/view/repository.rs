@@ -5,7 +5,8 @@ use std::fmt;
 use braid_client::Repository;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, WholeSeconds};
 
 /// A repository, in full.
 #[derive(Serialize)]
@@ -37,7 +38,7 @@ impl fmt::Display for RepositoryView {
         writeln!(f, "id:             {}", self.id)?;
         writeln!(f, "storage:        {}", Plain(&self.storage_namespace))?;
         writeln!(f, "default branch: {}", self.default_branch)?;
-        write!(f, "created:        {}", self.created_at)?;
+        write!(f, "created:        {}", WholeSeconds(&self.created_at))?;
         if self.read_only { write!(f, "\nread-only") } else { Ok(()) }
     }
 }
@@ -53,8 +54,11 @@ impl From<Repository> for RepositoryLine {
     }
 }
 
-impl fmt::Display for RepositoryLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<24}  {}", self.0.name, Plain(&self.0.storage_namespace))
+impl TableRow for RepositoryLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("REPOSITORY", &self.0.name).padded(24),
+            TableCell::new("STORAGE", &self.0.storage_namespace),
+        ]
     }
 }

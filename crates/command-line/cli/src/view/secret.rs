@@ -5,6 +5,7 @@ use std::fmt;
 use braid_client::{SecretInfo, ServerBinding};
 use serde::Serialize;
 
+use crate::columns::{TableCell, TableRow};
 use crate::text::Plain;
 
 /// A secret, a variable or a host that a repository gets.
@@ -22,13 +23,20 @@ impl From<SecretInfo> for SecretLine {
     }
 }
 
+impl TableRow for SecretLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let author = self.user.as_ref().zip(self.set_at.as_ref());
+        let author = author.map(|(user, time)| format!(" by {user} at {time}")).unwrap_or_default();
+        vec![
+            TableCell::new("NAME", &self.name).padded(32),
+            TableCell::new("SOURCE", format!("{}{author}", self.source)),
+        ]
+    }
+}
+
 impl fmt::Display for SecretLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<32}  {}", Plain(&self.name).to_string(), Plain(&self.source))?;
-        match self.user.as_ref().zip(self.set_at.as_ref()) {
-            Some((user, time)) => write!(f, " by {} at {time}", Plain(user)),
-            None => Ok(()),
-        }
+        f.write_str(&self.format_line())
     }
 }
 
@@ -50,8 +58,8 @@ impl From<ServerBinding> for ServerBindingLine {
     }
 }
 
-impl fmt::Display for ServerBindingLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl TableRow for ServerBindingLine {
+    fn list_cells(&self) -> Vec<TableCell> {
         let repositories = match &self.repositories[..] {
             _ if self.server_wide => "all repositories".to_owned(),
             _ if self.unbound => "only hooks that administrators wrote".to_owned(),
@@ -59,7 +67,16 @@ impl fmt::Display for ServerBindingLine {
             names => format!("only {}", names.join(", ")),
         };
         let missing = if self.configured { "" } else { " (the server does not have it)" };
-        write!(f, "{:<32}  {}{missing}", Plain(&self.name).to_string(), Plain(&repositories))
+        vec![
+            TableCell::new("NAME", &self.name).padded(32),
+            TableCell::new("AVAILABLE TO", format!("{repositories}{missing}")),
+        ]
+    }
+}
+
+impl fmt::Display for ServerBindingLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.format_line())
     }
 }
 

@@ -7,7 +7,7 @@ use braid_types::RepositoryName;
 use serde::Serialize;
 
 use super::gc::RecentView;
-use crate::text::{Count, Size};
+use crate::text::{Count, Size, WholeSeconds};
 
 #[derive(Clone, Copy, Serialize)]
 struct PartView {
@@ -139,13 +139,9 @@ impl SpaceView {
         if parts.garbage.objects > 0 {
             steps.push(format!("`braid gc run {name}` puts what waits for GC into quarantine; a run a day later deletes what no backup needs"));
         }
-        steps.extend(
-            parts
-                .recent
-                .until
-                .iter()
-                .map(|until| format!("what is too recent can all enter the quarantine from {until}")),
-        );
+        steps.extend(parts.recent.until.iter().map(|until| {
+            format!("what is too recent can all enter the quarantine from {}", WholeSeconds(until))
+        }));
         steps
     }
 }

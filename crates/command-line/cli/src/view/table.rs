@@ -9,6 +9,7 @@ use braid_tables::{Format, Kind, TableSummary};
 use braid_types::Time;
 use serde::{Deserialize, Serialize};
 
+use crate::columns::{TableCell, TableRow};
 use crate::text::{Count, Plain, Size};
 
 /// A table in one line.
@@ -28,12 +29,13 @@ impl fmt::Display for Totals<'_> {
     }
 }
 
-impl fmt::Display for TableLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.kind {
-            Kind::Table => write!(f, "{}  {}", Plain(&self.0.name), Totals(&self.0)),
-            Kind::View => write!(f, "{}  view", Plain(&self.0.name)),
-        }
+impl TableRow for TableLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let content = match self.0.kind {
+            Kind::Table => Totals(&self.0).to_string(),
+            Kind::View => "view".to_owned(),
+        };
+        vec![TableCell::new("TABLE", &self.0.name), TableCell::new("CONTENT", content)]
     }
 }
 
@@ -163,17 +165,19 @@ impl<'a> From<&'a VersionSummary> for SnapshotLine<'a> {
     }
 }
 
-impl fmt::Display for SnapshotLine<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<3$}  {}  {}", self.snapshot, self.time, Plain(self.operation), self.width)?;
-        for (sign, rows, files) in
-            [('+', self.added_rows, self.added_files), ('-', self.removed_rows, self.removed_files)]
-        {
-            if files > 0 {
-                let rows = rows.map(|rows| format!("{} in ", Count(rows, "row"))).unwrap_or_default();
-                write!(f, "  {sign}{rows}{}", Count(files, "file"))?;
-            }
-        }
-        f.write_str(if self.combined { "  (combined)" } else { "" })
+impl TableRow for SnapshotLine<'_> {
+    fn list_cells(&self) -> Vec<TableCell> {
+        let show_change = |sign: char, rows: Option<u64>, files: u64| {
+            let rows = rows.map(|rows| format!("{} in ", Count(rows, "row"))).unwrap_or_default();
+            (files > 0).then(|| format!("{sign}{rows}{}", Count(files, "file")))
+        };
+        vec![
+            TableCell::new("SNAPSHOT", &self.snapshot).padded(self.width),
+            TableCell::new("TIME", &self.time),
+            TableCell::new("OPERATION", self.operation),
+            TableCell::optional("ADDED", show_change('+', self.added_rows, self.added_files)),
+            TableCell::optional("REMOVED", show_change('-', self.removed_rows, self.removed_files)),
+            TableCell::optional("NOTE", self.combined.then_some("(combined)")),
+        ]
     }
 }

@@ -5,7 +5,8 @@ use std::fmt;
 use braid_client::{AccessKey, NewAccessKey, User};
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::columns::{TableCell, TableRow};
+use crate::text::{Plain, WholeSeconds};
 
 /// A user, on one line.
 #[derive(Serialize)]
@@ -22,10 +23,19 @@ impl From<User> for UserLine {
     }
 }
 
+impl TableRow for UserLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("CREATED", WholeSeconds(&self.created_at)),
+            TableCell::new("USER", &self.name),
+            TableCell::optional("NOTE", self.suspended.then_some("(suspended)")),
+        ]
+    }
+}
+
 impl fmt::Display for UserLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mark = if self.suspended { "  (suspended)" } else { "" };
-        write!(f, "{}  {}{mark}", self.created_at, Plain(&self.name))
+        f.write_str(&self.format_line())
     }
 }
 
@@ -62,11 +72,15 @@ impl From<AccessKey> for KeyLine {
     }
 }
 
-impl fmt::Display for KeyLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}", self.created_at, Plain(&self.id))?;
-        self.expires_at.iter().try_for_each(|time| write!(f, "  expires {time}"))?;
-        self.last_used_at.iter().try_for_each(|time| write!(f, "  last used {time}"))
+impl TableRow for KeyLine {
+    fn list_cells(&self) -> Vec<TableCell> {
+        vec![
+            TableCell::new("CREATED", WholeSeconds(&self.created_at)),
+            TableCell::new("ACCESS KEY", &self.id),
+            TableCell::optional("EXPIRES", self.expires_at.as_ref().map(WholeSeconds)).labelled("expires"),
+            TableCell::optional("LAST USED", self.last_used_at.as_ref().map(WholeSeconds))
+                .labelled("last used"),
+        ]
     }
 }
 

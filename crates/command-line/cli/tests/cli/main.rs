@@ -30,6 +30,7 @@ mod running;
 mod sending;
 mod settings;
 mod storage;
+mod terminal;
 mod undoing;
 mod unmatched;
 mod users;

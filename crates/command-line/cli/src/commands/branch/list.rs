@@ -42,7 +42,7 @@ impl List {
         let mut branches = session.client.branches(&self.repository.0, &self.prefix);
         while let Some(branch) = branches.try_next().await? {
             if idle_since.is_none_or(|since| branch.last_activity.is_some_and(|time| time < since)) {
-                session.console.show(&BranchLine::from(branch)).await?;
+                session.console.show_row(&BranchLine::from(branch)).await?;
             }
         }
         Ok(Exit::Done)
@@ -54,7 +54,7 @@ impl List {
         let mut deletions = session.client.reflog(request);
         while let Some(deletion) = deletions.try_next().await? {
             if deletion.name.starts_with(&self.prefix) {
-                session.console.show(&ReflogLine::from(deletion)).await?;
+                session.console.show_row(&ReflogLine::from(deletion)).await?;
             }
         }
         Ok(Exit::Done)

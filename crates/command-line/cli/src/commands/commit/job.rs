@@ -15,7 +15,7 @@ use crate::failure::Failure;
 use crate::on_interrupt::OnInterrupt;
 use crate::session::Session;
 use crate::spinner::Spinner;
-use crate::text::{Count, Plain};
+use crate::text::{Count, Plain, WholeSeconds};
 
 /// Time between two looks at a commit's progress. A shorter commit needs no other call.
 const POLL: Duration = Duration::from_secs(2);
@@ -45,7 +45,7 @@ impl fmt::Display for JobView {
         if self.restarts > 0 {
             write!(f, ", after {}", Count(self.restarts.into(), "restart"))?;
         }
-        write!(f, "; started by {} at {}", Plain(&self.user), self.started_at)
+        write!(f, "; started by {} at {}", Plain(&self.user), WholeSeconds(&self.started_at))
     }
 }
 

@@ -87,7 +87,7 @@ impl Hold {
             Self::List { repository } => {
                 for hold in session.client.get_erasure_rules(GetErasureRules::new(repository.0)).await?.holds
                 {
-                    session.console.show(&HoldLine::from(hold)).await?;
+                    session.console.show_row(&HoldLine::from(hold)).await?;
                 }
             }
         }

@@ -18,7 +18,7 @@ pub(super) async fn list(at: &RefAddress, directory: &str, session: Session<'_>)
     let (mut after, mut failure) = (None, None);
     while let Some(table) = next_table(&session.client, pinned, directory, after).await? {
         match tree.summary(&table).await.map_err(|error| unreadable(&table, &error)) {
-            Ok(Some(summary)) => session.console.show(&TableLine(summary)).await?,
+            Ok(Some(summary)) => session.console.show_row(&TableLine(summary)).await?,
             Ok(None) => {}
             Err(error) => {
                 if let Some(earlier) = failure.replace(error) {
@@ -80,7 +80,7 @@ pub(super) async fn log(at: &RefAddress, directory: &str, session: Session<'_>) 
     let mut next = Some(log.last);
     while let Some(newest) = next.take() {
         for version in log.summaries_until(newest).await? {
-            session.console.show(&SnapshotLine::from(&version)).await?;
+            session.console.show_row(&SnapshotLine::from(&version)).await?;
             next = version.version.checked_sub(1);
         }
     }
