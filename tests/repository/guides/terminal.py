@@ -14,6 +14,11 @@ from page import CHECKOUT, Command, File
 
 COMMAND_SECONDS = 900
 DEMO_HTTP_PORT = "41000"
+# Descriptor 9 is the reader's screen. What a page pipes or redirects stays the text for scripts.
+BRAID_ON_SCREEN = """#!/usr/bin/env bash
+if [ /dev/fd/1 -ef /dev/fd/9 ]; then export BRAID_FORCE_TERMINAL=1; fi
+exec -a braid {binary} "$@"
+"""
 PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=localhost:))\d+")
 
 
@@ -24,7 +29,8 @@ class Terminal:
         folder.mkdir()
         self.binaries = cluster.folder / "bin"
         self.binaries.mkdir()
-        self.install("braid", cluster.braid)
+        (self.binaries / "braid").write_text(BRAID_ON_SCREEN.format(binary=shlex.quote(str(cluster.braid))))
+        (self.binaries / "braid").chmod(0o755)
 
         demo = start_demo(cluster, [])
         self.ports = {DEMO_HTTP_PORT: PORT.findall(demo["SERVER_URL"])[0]}
@@ -73,7 +79,7 @@ class Terminal:
         return 0, self.output(process)
 
     def start(self, command: Command, script: str) -> Process:
-        script = f"cd {shlex.quote(self.variables['PWD'])} || exit\n{self.with_real_ports(script)}"
+        script = f"exec 9>&1; cd {shlex.quote(self.variables['PWD'])} || exit\n{self.with_real_ports(script)}"
         process = Process(f"line-{command.line}", ["bash", "-c", script], self.variables, self.cluster.folder)
         self.cluster.processes.append(process)
         return process
