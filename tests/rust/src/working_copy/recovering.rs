@@ -118,6 +118,20 @@ async fn a_link_file_that_comes_without_its_data_deletes_and_undoes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_link_file_that_comes_without_its_data_hides_no_conflict() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let folder = user.cloned("folder").await;
+    user.publish(&[("a", "2")]).await;
+    fs::copy(user.cloned("later").await.join(LINK_FILE), folder.join(LINK_FILE)).unwrap();
+    fs::write(folder.join("a"), "mine").unwrap();
+    user.commit(&folder).await.refused("conflict");
+    assert_eq!(read(&user.client, "main", "a").await, "2");
+    user.run(&["pull", "--keep", folder.to_str().unwrap()]).await.done();
+    user.commit(&folder).await.done();
+    assert_eq!(read(&user.client, "main", "a").await, "mine");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_index_of_format_1_opens_and_its_guesses_are_checked() {
     let user = User::with(&[("a", "1"), ("b", "2")]).await;
     let folder = user.cloned("folder").await;

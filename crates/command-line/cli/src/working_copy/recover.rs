@@ -109,7 +109,8 @@ impl WorkingCopy {
     }
 
     /// Takes the rows from the link's commit. Where the folder is still as the rows have it, only the link was
-    /// moved, as by Git: these rows stay, so that old files do not count as changes.
+    /// moved, as by Git: these rows stay, so that old files do not count as changes. The row of an edited file stays too, unless
+    /// the files have evidently come with the link. Otherwise the next commit would replace a version that the user never had.
     async fn follow_link(&mut self, is_new: bool, console: &mut Console) -> Result<(), Failure> {
         let Some((files, is_complete)) = self.files_of(&self.link.commit).await? else {
             if is_new {
@@ -127,9 +128,18 @@ impl WorkingCopy {
             _ => true,
         };
         let moved = targets.iter().filter(|(path, target)| !is_new && is_other_data(path, target));
-        let before = moved.map(|(path, _)| (path.clone(), old(path))).collect();
+        let mut moved: Targets = moved.map(|(path, target)| (path.clone(), target.clone())).collect();
+        let before = moved.keys().map(|path| (path.clone(), old(path))).collect();
         let commit = self.index.tree.commit().unwrap_or(self.link.commit);
-        let behind = self.those_in_the_folder(before, &commit, console).await?;
+        let mut behind = self.those_in_the_folder(before, &commit, console).await?;
+        let is_own_move = self.index.upload.is_some() || self.index.toward == Some(self.link.commit);
+        if !is_own_move {
+            moved.retain(|path, _| !behind.contains_key(path));
+            let arrived = self.those_in_the_folder(moved.clone(), &self.link.commit, console).await?;
+            if arrived.is_empty() || !behind.is_empty() {
+                behind.extend(moved.into_iter().filter(|(path, _)| !arrived.contains_key(path)));
+            }
+        }
         for (path, target) in targets.into_iter().filter(|(path, _)| !behind.contains_key(path)) {
             self.index.set(path, target);
         }
