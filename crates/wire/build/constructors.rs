@@ -125,7 +125,6 @@ pub(crate) const EXACT: &[(&str, &[&str])] = &[
     ("CancelCommitJobRequest", &["repository", "branch"]),
     ("CommitJob", &["user", "started_at"]),
     ("CompareRefsRequest", &["repository", "source", "destination"]),
-    ("ConflictChoice", &["pattern", "side"]),
     ("CreateFileRequest", &["repository", "branch", "link", "parents"]),
     ("DeleteCommentRequest", &["repository", "pull_request_id", "id"]),
     ("DeletePathRequest", &["repository", "branch", "path", "recursive"]),

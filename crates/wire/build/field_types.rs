@@ -95,7 +95,6 @@ pub(crate) const CHECKED_TYPES: &[(&str, &[&str])] = &[
             "PrepareCopyRequest.source",
         ],
     ),
-    ("PathPattern", &["ConflictChoice.pattern"]),
     (
         "PathPrefix",
         &[
@@ -236,7 +235,6 @@ pub(crate) const OPTIONAL: &[&str] = &[
     "CommitRequest.date",
     "CommitTreeRequest.date",
     "CompleteMultipartUploadRequest.content_type",
-    "ConflictChoice.row",
     "Copy.metadata",
     "Copy.reference",
     "CopyObjectRequest.metadata",

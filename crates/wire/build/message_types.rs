@@ -38,6 +38,7 @@ pub(crate) const NOT_GENERATED: &[&str] = &[
     "Cell",
     "Commit",
     "CommitPathsRequest",
+    "ConflictChoice",
     "DiffResponse",
     "Durability",
     "ErrorDetail",

@@ -92,7 +92,7 @@ def build_choice(subject: object, side: commit_pb2.MergeSide) -> commit_pb2.Conf
     row = commit_pb2.RowChoice(
         key=as_list(as_str, subject.key, "Rows.key"), column=optional(as_str, subject.column, "Rows.column")
     )
-    return commit_pb2.ConflictChoice(pattern=as_path(subject.pattern, "Rows.pattern"), side=side, row=row)
+    return commit_pb2.ConflictChoice(pattern=as_path(subject.pattern, "Rows.pattern"), row=row, row_side=side)
 
 
 def list_conflicts(place: Place, request: commit_pb2.ListConflictsRequest) -> list[Conflict]:

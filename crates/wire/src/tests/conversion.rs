@@ -391,7 +391,7 @@ proptest! {
         let pattern = PathPattern::new("a/**").unwrap();
         // An empty name is a column too, and differs from none.
         let rows = [None, Some(fill()), Some(RowChoice { key: vec![String::new()], column: Some(String::new()), ..fill() })];
-        let choose = |row| ConflictChoice { pattern: pattern.clone(), side: MergeSide::Source, row, ..fill() };
+        let choose = |row| ConflictChoice { pattern: pattern.clone(), side: MergeSide::Source, row };
         let choices = rows.map(choose).to_vec();
         let merge = Merge { choices: choices.clone(), ..merge };
         round_trips!(merge.clone(), proto::MergeRequest, Merge);
@@ -431,6 +431,21 @@ fn link_request(link: Option<proto::Link>) -> proto::LinkUploadRequest {
 
 fn message_of<T: std::fmt::Debug>(result: Result<T, braid_types::Error>) -> String {
     result.unwrap_err().message().to_owned()
+}
+
+#[test]
+fn a_choice_of_rows_is_never_read_as_one_of_whole_files() {
+    let whole = ConflictChoice::new(fill(), MergeSide::Source);
+    let side = proto::ConflictChoice::from(whole.clone()).side;
+    let sent = proto::ConflictChoice::from(ConflictChoice { row: Some(fill()), ..whole });
+    // Release 0.6 knows only the pattern and `side`.
+    let known = proto::ConflictChoice { row: None, row_side: 0, ..sent.clone() };
+    assert!(message_of(ConflictChoice::try_from(known)).starts_with("side: "));
+    let without_row = proto::ConflictChoice { row: None, side, ..sent.clone() };
+    let with_both = proto::ConflictChoice { side, ..sent };
+    for mixed in [without_row, with_both] {
+        assert!(message_of(ConflictChoice::try_from(mixed)).contains("'row' and 'row_side'"));
+    }
 }
 
 #[test]

@@ -316,14 +316,16 @@ class ListDiffResponse(_message.Message):
     def __init__(self, items: _Optional[_Iterable[_Union[DiffItem, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ConflictChoice(_message.Message):
-    __slots__ = ("pattern", "side", "row")
+    __slots__ = ("pattern", "side", "row", "row_side")
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
     ROW_FIELD_NUMBER: _ClassVar[int]
+    ROW_SIDE_FIELD_NUMBER: _ClassVar[int]
     pattern: str
     side: MergeSide
     row: RowChoice
-    def __init__(self, pattern: _Optional[str] = ..., side: _Optional[_Union[MergeSide, str]] = ..., row: _Optional[_Union[RowChoice, _Mapping]] = ...) -> None: ...
+    row_side: MergeSide
+    def __init__(self, pattern: _Optional[str] = ..., side: _Optional[_Union[MergeSide, str]] = ..., row: _Optional[_Union[RowChoice, _Mapping]] = ..., row_side: _Optional[_Union[MergeSide, str]] = ...) -> None: ...
 
 class RowChoice(_message.Message):
     __slots__ = ("key", "column")
