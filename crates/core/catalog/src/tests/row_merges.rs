@@ -227,6 +227,18 @@ async fn files_of_other_formats_and_in_tables_and_units_are_left_alone() {
 }
 
 #[tokio::test]
+async fn a_marker_with_the_content_type_of_rows_settles_no_conflict_in_its_directory() {
+    let versions = APART.map(|content| Entry { content_type: "text/csv".to_owned(), ..entry(content) });
+    let edits = Edits::of_entries("dir/", versions).await;
+    edits.commit("main", "dir/b.txt", "ours").await;
+    edits.commit("side", "dir/b.txt", "theirs").await;
+    let request = edits.build_request(&[KEYS]);
+    assert_eq!(edits.merge(&request).await.unwrap_err().code(), Code::MergeConflict);
+    edits.merge(&MergeRequest { strategy: Strategy::SourceWins, ..request }).await.unwrap();
+    assert_eq!(edits.lake.get("main", "dir/b.txt").await.unwrap(), "theirs");
+}
+
+#[tokio::test]
 async fn content_types_and_attributes_are_merged_too() {
     let with = |content, content_type: &str, attributes: &[(&str, &str)]| Entry {
         content_type: content_type.to_owned(),

@@ -117,7 +117,8 @@ impl RowFiles {
 
     /// Returns the path of a conflict between two files that are in no table or unit.
     fn find_plain_path<'c>(&self, conflict: &'c Conflict) -> Option<&'c str> {
-        let path = str::from_utf8(&conflict.key).ok()?;
+        // A merged file is settled by its path as a pattern, and that of a directory's marker would settle all that is in it.
+        let path = str::from_utf8(&conflict.key).ok().filter(|path| !path.ends_with('/'))?;
         let is_in_table = DeltaTable::of_log_file(path).is_some()
             || directories_around(path).any(|directory| self.tables.contains(directory));
         (conflict.dest.is_some() && conflict.source.is_some() && !is_in_table).then_some(path)

@@ -47,8 +47,8 @@ fn merge_cells(versions: &FileVersions, decide: &mut dyn FnMut(usize, [&str; 3])
 
 #[boxed]
 impl TableStore for CellStore {
-    fn has_mergeable_rows(&self, path: &str, _: &str) -> bool {
-        path.ends_with(".csv")
+    fn has_mergeable_rows(&self, path: &str, content_type: &str) -> bool {
+        path.ends_with(".csv") || content_type == "text/csv"
     }
 
     async fn merge_rows(&self, merge: &RowMerge) -> Result<RowOutcome> {
