@@ -14,13 +14,14 @@ use braid_types::{
 };
 
 use self::cell_store::{CellStore, LARGE};
+use crate::record::setting::{self, Setting};
 use crate::testing::choosing::choices;
 use crate::testing::denial::deny;
 use crate::testing::lake::*;
 use crate::{
     Choices, Condition, DiffQuery, DiffRequest, MergeRequest, RowChoice, Scope, SetAction, SetMember,
-    StagedOperation, SystemScope, diff_refs, get_commit_at, list_merge_conflicts, stat_object,
-    update_repository_metadata,
+    StagedOperation, SystemScope, diff_refs, get_commit_at, get_repository, list_merge_conflicts,
+    stat_object, update_repository_metadata,
 };
 
 const FILE: &str = "a.csv";
@@ -134,6 +135,21 @@ async fn keys_that_cannot_apply_are_refused() {
         assert_eq!(edits.merge(&edits.build_request(metadata)).await.unwrap_err().subject(), ROW_KEYS_KEY);
     }
     assert_eq!(edits.set_metadata(&malformed).await.unwrap_err().subject(), ROW_KEYS_KEY);
+}
+
+#[tokio::test]
+async fn malformed_keys_of_the_repository_stop_only_a_merge_that_would_use_them() {
+    let edits = Edits::new(APART).await;
+    let id = get_repository(&edits.lake.catalog, &repo()).await.unwrap().id;
+    let mut txn = edits.lake.world.kv.begin(braid_kv::Mode::Optimistic).await.unwrap();
+    txn.put(
+        setting::key(&id, Setting::Metadata),
+        setting::encode_metadata(&build_map(&[(ROW_KEYS_KEY, "id")])),
+    );
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
+    let error = edits.merge(&edits.build_request(&[COMBINE])).await.unwrap_err();
+    assert!(error.subject() == ROW_KEYS_KEY && error.message().contains("repository's"), "{error}");
+    edits.lake.try_merge("side", "main", Strategy::SourceWins).await.unwrap();
 }
 
 #[tokio::test]

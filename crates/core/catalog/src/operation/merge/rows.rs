@@ -21,7 +21,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
 use braid_tree::{Conflict, Record, Side, Strategy};
-use braid_types::{Entry, ObjectPath, RepositoryName, Result, RowConflicts, RowKeys};
+use braid_types::{Entry, Error, ObjectPath, RepositoryName, Result, RowConflicts, RowKeys};
 
 pub(super) use self::report::EXPLAINED_FILES;
 use self::versions::MergedProperties;
@@ -191,9 +191,16 @@ impl Merger<'_> {
             return Ok(None);
         }
         let metadata = self.load_repository_metadata().await?;
-        let repository_keys = RowKeys::from_metadata(metadata)?;
-        let combines =
-            !repository_keys.is_empty() && rules.combines.or(asks_to_combine(metadata)?) == Some(true);
+        let combines = rules.combines.or(asks_to_combine(metadata).unwrap_or_default()) == Some(true);
+        // An earlier release or a restore may have stored any value. It stops only a merge that would use it.
+        let repository_keys = match RowKeys::from_metadata(metadata) {
+            Ok(keys) => keys,
+            Err(_) if !combines => RowKeys::default(),
+            Err(error) => {
+                let message = format!("in the repository's metadata, {}", error.message());
+                return Err(Error::new(error.code(), error.subject(), message));
+            }
+        };
         Ok(Some(RowFiles {
             store: Arc::clone(store),
             request: request.clone(),
