@@ -229,6 +229,16 @@ async fn a_strategy_takes_no_file_whose_rows_cannot_be_merged() {
 }
 
 #[tokio::test]
+async fn a_version_without_data_leaves_a_conflict_that_can_be_listed() {
+    let edits = Edits::new(["missing", "b-a", "a-c"]).await;
+    let request = edits.build_request(&[KEYS]);
+    assert_eq!(edits.merge(&request).await.unwrap_err().code(), Code::MergeConflict);
+    let rows = edits.list(&SystemScope, &request).await.remove(0).unwrap();
+    assert!(rows.reason.contains("missing or damaged"), "{rows:?}");
+    assert_eq!(edits.list_calls().last(), Some(&"try"), "the loss is not remembered");
+}
+
+#[tokio::test]
 async fn files_of_other_formats_and_in_tables_and_units_are_left_alone() {
     for at in ["a.png", "unit/a.csv", "delta/a.csv"] {
         let edits = Edits::of_entries(at, APART.map(entry)).await;

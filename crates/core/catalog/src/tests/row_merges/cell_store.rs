@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use braid_tree::Side;
 use braid_types::erasure::Tombstone;
 use braid_types::integrity::StorageHistory;
-use braid_types::{Entry, Result, RowConflict, RowConflictKind};
+use braid_types::{Code, Entry, Error, Result, RowConflict, RowConflictKind};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -57,6 +57,9 @@ impl TableStore for CellStore {
             self.has_begun.notify_one();
             let waited = tokio::time::timeout(Duration::from_secs(60), self.may_go_on.notified()).await;
             waited.expect("others go on while rows are merged");
+        }
+        if merge.versions.list_entries().iter().any(|entry| entry.checksum == "missing") {
+            return Err(Error::new(Code::DataNotFound, merge.path.as_str(), "the bucket lacks its data"));
         }
         if merge.versions.source.checksum.contains(';') {
             let reason = "the source has no key column: its first row is 'secret'".to_owned();

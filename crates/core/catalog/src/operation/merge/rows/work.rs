@@ -35,6 +35,8 @@ const MAX_ROUNDS: usize = 4;
 /// Longest time for which written data is used again. Nothing but its age keeps it from GC.
 const MAX_REUSE: Duration = Duration::from_secs(3600);
 
+const LOST_DATA: &str = "the data of one of its versions is missing or damaged";
+
 /// The subject of an error that never leaves the catalog. No path is like it.
 const PUT_OFF: &str = "\0rows";
 
@@ -135,7 +137,13 @@ async fn merge_file(context: &Context, store: &dyn TableStore, merge: &RowMerge)
         return Ok(outcome);
     }
     let began = context.now();
-    let outcome = Arc::new(store.merge_rows(merge).await?);
+    let outcome = match store.merge_rows(merge).await {
+        // This is not remembered, because the data may be put back.
+        Err(error) if matches!(error.code(), Code::DataNotFound | Code::Corrupt) => {
+            return Ok(Arc::new(RowOutcome::without_choices(MergedRows::Refused(LOST_DATA.to_owned()))));
+        }
+        outcome => Arc::new(outcome?),
+    };
     context.row_outcomes.insert(identify(merge), (began, Arc::clone(&outcome)));
     Ok(outcome)
 }
