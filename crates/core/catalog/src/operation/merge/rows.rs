@@ -167,7 +167,7 @@ impl Merger<'_> {
             let planned = planner.plan_all(allowed, &mut rows).await?;
             self.finish_files(files, planned, decisions, &mut rows).await?;
             if let Some(landing) = landing {
-                files.request.round.keep_notes(std::mem::take(&mut rows.notes), &landing.visible());
+                files.request.round.keep_notes(std::mem::take(&mut rows.notes), &landing.visible())?;
             }
         }
         rows.files = files;

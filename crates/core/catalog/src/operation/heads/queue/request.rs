@@ -123,6 +123,7 @@ impl HeadRequest {
     pub(super) fn begin_round(&mut self, round: RowRound) {
         self.is_observed = round.is_repeated;
         self.row_round = round;
+        self.row_round.is_forwarded = self.route.term().is_some();
     }
 
     pub(super) fn request(&self) -> WriteRequest<'_> {

@@ -49,6 +49,8 @@ pub(crate) struct RowRound {
     notes: Arc<Mutex<BTreeMap<String, String>>>,
     /// Whether the request has been in the queue before.
     pub(crate) is_repeated: bool,
+    /// Whether it runs for another process, whose caller hears no notes.
+    pub(crate) is_forwarded: bool,
 }
 
 impl RowRound {
@@ -56,14 +58,23 @@ impl RowRound {
     pub(super) fn put_off(&self, merges: &[&RowMerge]) -> Result<()> {
         let Some(backlog) = &self.backlog else { return Ok(()) };
         *backlog.lock() = merges.iter().copied().cloned().collect();
-        Err(Error::new(Code::Busy, PUT_OFF, "rows are merged outside of the queue"))
+        Err(build_put_off_error())
     }
 
-    pub(super) fn keep_notes(&self, notes: BTreeMap<String, String>, visible: &PathFilter) {
+    /// Fails if they would be lost. The process that received the request then makes the merge.
+    pub(super) fn keep_notes(&self, notes: BTreeMap<String, String>, visible: &PathFilter) -> Result<()> {
+        if self.is_forwarded && !notes.is_empty() {
+            return Err(build_put_off_error());
+        }
         self.notes
             .lock()
             .extend(notes.into_iter().filter(|(path, _)| visible.contains(path)).take(EXPLAINED_FILES));
+        Ok(())
     }
+}
+
+fn build_put_off_error() -> Error {
+    Error::new(Code::Busy, PUT_OFF, "rows are merged outside of the queue")
 }
 
 /// Returns whether a plan has failed only to have rows merged first.
@@ -84,6 +95,7 @@ pub(crate) async fn run_in_rounds<T, F: Future<Output = Result<T>>>(
             backlog: (rounds < MAX_ROUNDS).then(|| Arc::clone(&backlog)),
             notes: Arc::default(),
             is_repeated: rounds > 0,
+            is_forwarded: false,
         };
         let notes = Arc::clone(&round.notes);
         match attempt(round).await {
@@ -192,4 +204,17 @@ fn identify_versions(hasher: IdentityHasher, versions: &FileVersions) -> Identit
         BaseVersion::Merged(versions) => identify_versions(hasher.int64(2), versions),
     };
     add(add(hasher, &versions.destination), &versions.source)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_forwarded_merge_with_notes_goes_back_to_its_origin() {
+        let round = RowRound { is_forwarded: true, ..RowRound::default() };
+        round.keep_notes(BTreeMap::new(), &PathFilter::ALL).unwrap();
+        let notes = BTreeMap::from([("a.csv".to_owned(), "The order of rows was dropped.".to_owned())]);
+        assert!(is_put_off(&round.keep_notes(notes, &PathFilter::ALL).unwrap_err()));
+    }
 }
