@@ -183,6 +183,23 @@ async fn a_preference_decides_only_the_conflicting_cells_and_take_the_whole_file
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn force_does_not_delete_a_taken_file_that_is_in_the_way_of_a_folder() {
+    let work = Labelling::new("baa").await;
+    work.user.delete(FILE).await;
+    work.user.publish(&[("labels.csv/part-0", "1")]).await;
+    work.run("pull", &["--force", "--take", "ours:labels.csv"]).await.refused("--take cannot be followed");
+    work.expect("baa");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn keep_does_not_count_a_taken_file_as_deleted_because_a_folder_is_in_its_way() {
+    let work = Labelling::diverged("baa", "aca").await;
+    fs::remove_file(work.folder.join(FILE)).unwrap();
+    work.user.folder("folder", "labels.csv/part-0=1");
+    work.run("pull", &["--keep", "--take", "theirs:labels.csv"]).await.refused("--take cannot be followed");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn typed_patterns_start_at_the_folder_and_those_of_the_repository_at_the_top() {
     let object = "data/sets/labels.csv";
     let user = User::with(&[(object, &table("aaaa"))]).await;

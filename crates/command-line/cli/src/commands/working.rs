@@ -52,6 +52,9 @@ pub(crate) async fn look_ahead(
         _ if !preview.plan.ignored_in_the_way.is_empty() => {
             "A file that is ignored or held back here is in the way: move it away first"
         }
+        _ if !preview.plan.overruled.is_empty() => {
+            "One side has a file where the other has a folder, so --take cannot be followed there: move yours away first"
+        }
         (Prefer::Neither, "select") => {
             "Your files there would enter or leave the selection: --keep keeps them as your changes, and --force gives them up"
         }

@@ -163,9 +163,10 @@ impl WorkingCopy {
         let are_alike: BTreeSet<String> = alike.keys().cloned().collect();
         let mut plan = plan(&self.index.rows, &scan.changes, targets, &are_alike, prefer);
         plan.keep_out(ignored);
-        if let Some(decisions) = &goal.decisions {
-            decisions.take_whole_files(&mut plan, targets, &goal.source.prefix, console);
-        }
+        let taken = match &goal.decisions {
+            Some(decisions) => decisions.take_whole_files(&mut plan, targets, &goal.source.prefix, console),
+            None => Vec::new(),
+        };
         for path in std::mem::take(&mut plan.delete) {
             // A symlink that took the place of a file is the user's.
             if matches!(disk.find(&path)?, Entry::File(_)) {
@@ -173,6 +174,7 @@ impl WorkingCopy {
             }
         }
         plan.make_way(disk.obstacles(plan.fetch.keys())?, prefer);
+        plan.refuse_overruled(taken);
         plan.spare_held(scan.held.values().flatten());
         for path in &plan.delete {
             if !scan.files.contains_key(path)

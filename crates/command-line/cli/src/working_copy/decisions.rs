@@ -31,15 +31,15 @@ pub(super) struct NamedKeys {
 }
 
 impl Decisions {
-    /// Gives each overlap that a choice names to that side, and notes the choices that name none.
+    /// Gives each overlap that a choice names to that side, and notes the choices that name none. Returns the paths with their sides.
     pub(super) fn take_whole_files(
         &self,
         plan: &mut Plan,
         targets: &Targets,
         prefix: &PathPrefix,
         console: &mut Console,
-    ) {
-        let mut used = BTreeSet::new();
+    ) -> Vec<(String, MergeSide)> {
+        let (mut used, mut taken) = (BTreeSet::new(), Vec::new());
         for path in std::mem::take(&mut plan.overlaps) {
             let (whole, mut side) = (format!("{prefix}{path}"), None);
             for choice in self.file_choices.iter().filter(|choice| choice.pattern.matches(&whole)) {
@@ -51,6 +51,7 @@ impl Decisions {
                 continue;
             };
             plan.withdraw(&path);
+            taken.push((path.clone(), side));
             match (side, targets.get(&path)) {
                 (MergeSide::Destination, _) => drop(plan.kept.insert(path)),
                 (MergeSide::Source, Some(Some(version))) => drop(plan.fetch.insert(path, version.clone())),
@@ -60,6 +61,7 @@ impl Decisions {
         for choice in self.file_choices.iter().filter(|choice| !used.contains(choice.pattern.as_str())) {
             console.note(format_args!("no conflict matches '{}' of --take", choice.pattern));
         }
+        taken
     }
 
     /// A user who may not read the repository's options has no default.
@@ -81,6 +83,20 @@ impl Decisions {
 }
 
 impl Plan {
+    /// Makes a conflict of each `taken` file that the preference has since given to the other side, because a file and a folder clash.
+    pub(super) fn refuse_overruled(&mut self, taken: Vec<(String, MergeSide)>) {
+        for (path, side) in taken {
+            let is_overruled = match side {
+                MergeSide::Destination => self.delete.remove(&path),
+                MergeSide::Source => self.kept.remove(&path),
+            };
+            if is_overruled {
+                self.conflicts.insert(path.clone());
+                self.overruled.insert(path);
+            }
+        }
+    }
+
     /// Takes back whatever was decided about a path.
     pub(super) fn withdraw(&mut self, path: &str) {
         self.fetch.remove(path);

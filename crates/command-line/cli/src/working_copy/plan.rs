@@ -28,6 +28,8 @@ pub(crate) struct Plan {
     pub(crate) own_in_the_way: BTreeSet<String>,
     /// The conflicts that are ignored or held back.
     pub(crate) ignored_in_the_way: BTreeSet<String>,
+    /// The conflicts at which `--take` and the preference ask for opposite sides of a clash between a file and a folder.
+    pub(crate) overruled: BTreeSet<String>,
     /// The files that are in doubt. Each is a conflict or, if a side is preferred, is fetched with a warning.
     pub(crate) doubts: BTreeMap<String, Doubt>,
     /// Local changes that are preserved.
