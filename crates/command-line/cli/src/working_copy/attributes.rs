@@ -4,18 +4,15 @@
 //! from: the one with its stamp, or with its data if that leaves no doubt.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::path::PathBuf;
 
-use braid_client::Body;
 use braid_types::{Entry, content_type};
-use md5::{Digest, Md5};
-use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
 use crate::transfer::{Attributes, MODIFIED_KEY, SYMLINK_KEY, file_name};
 use crate::working_copy::changes::{Change, Changes};
+use crate::working_copy::checksum_lookup::ChecksumLookup;
 use crate::working_copy::erased::refuse_renamed;
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::{WorkingCopy, remote};
@@ -35,8 +32,8 @@ pub(crate) struct Carried {
 #[derive(Default)]
 struct Removed<'a> {
     by_stamp: HashMap<Stamp, &'a str>,
-    /// By size, then by checksum.
-    by_data: HashMap<u64, HashMap<&'a str, Vec<&'a str>>>,
+    /// By size.
+    by_data: HashMap<u64, ChecksumLookup<'a>>,
 }
 
 impl WorkingCopy {
@@ -64,7 +61,7 @@ impl WorkingCopy {
             }
             let seen = self.index.rows.get(path).and_then(|row| row.seen).filter(|seen| seen.is_same);
             removed.by_stamp.extend(seen.map(|seen| (renamed(seen.stamp), path.as_str())));
-            removed.by_data.entry(entry.size).or_default().entry(&entry.checksum).or_default().push(path);
+            removed.by_data.entry(entry.size).or_default().add(path, &entry.checksum);
             let attributes = chosen_attributes(path, entry);
             if changes.contains_key(path) && !attributes.metadata.is_empty() {
                 carried.dropped.insert(path.clone());
@@ -100,13 +97,8 @@ impl<'a> Removed<'a> {
             return Ok(Some(origin));
         }
         let Some(by_checksum) = self.by_data.get(&stamp.size) else { return Ok(None) };
-        let mut alike = by_checksum.get(md5(file.clone()).await?.as_str());
-        for (checksum, paths) in by_checksum.iter().filter(|(checksum, _)| checksum.contains('-')) {
-            if alike.is_none() && Body::open(&file).await?.has_checksum(checksum).await? {
-                alike = Some(paths);
-            }
-        }
-        let alike = alike.map(Vec::as_slice).unwrap_or_default();
+        let found = by_checksum.find_alike(&file).await?;
+        let alike = found.first().map(|(_, paths)| *paths).unwrap_or_default();
         let namesakes: Vec<&str> =
             alike.iter().copied().filter(|old| file_name(old) == file_name(path)).collect();
         Ok(match (alike, namesakes.as_slice()) {
@@ -137,17 +129,4 @@ fn chosen_attributes(path: &str, entry: &Entry) -> Attributes {
         text != "application/octet-stream" && Some(text.as_str()) != content_type::by_path(path)
     };
     Attributes { content_type: content_type.filter(is_chosen), metadata }
-}
-
-async fn md5(file: PathBuf) -> io::Result<String> {
-    let hash = move || {
-        let (mut file, mut hash, mut chunk) = (File::open(file)?, Md5::new(), vec![0; 256 << 10]);
-        loop {
-            match file.read(&mut chunk)? {
-                0 => return Ok(hex::encode(hash.finalize())),
-                read => hash.update(&chunk[..read]),
-            }
-        }
-    };
-    spawn_blocking(hash).await.map_err(io::Error::other)?
 }

@@ -4,7 +4,6 @@
 //! copies its data to a new address, so it is no move even if its original is deleted later. A file whose copy fails is uploaded.
 
 use std::collections::{BTreeMap, HashMap};
-use std::io;
 use std::path::Path;
 
 use braid_client::{Body, Copy, Link, ObjectMetadata, Operation, PrepareCopy};
@@ -17,6 +16,7 @@ use crate::transfer::{MODIFIED_KEY, Meter, Outcome, Parallel, Tally};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::attributes::Carried;
 use crate::working_copy::changes::Changes;
+use crate::working_copy::checksum_lookup::ChecksumLookup;
 use crate::working_copy::compare::READ_AT_A_TIME;
 use crate::working_copy::erased::refuse_renamed;
 use crate::working_copy::index::Rows;
@@ -45,8 +45,8 @@ pub(super) struct Original {
     pub(super) stamp: Stamp,
 }
 
-/// The paths of the large rows, by size and then by checksum.
-type LargeRows<'a> = HashMap<u64, HashMap<&'a str, Vec<&'a str>>>;
+/// The large rows, by size.
+type LargeRows<'a> = HashMap<u64, ChecksumLookup<'a>>;
 
 impl Copies {
     /// Returns whether the file at `path` is to be copied.
@@ -71,8 +71,7 @@ impl WorkingCopy {
         let mut suspects = Vec::new();
         for (path, change) in changes {
             let Some(stamp) = change.stamp() else { continue };
-            let mut of_its_size = large.get(&stamp.size).into_iter().flat_map(HashMap::values).flatten();
-            if of_its_size.any(|other| *other != path.as_str())
+            if large.get(&stamp.size).is_some_and(|of_its_size| of_its_size.has_other_than(path))
                 && !renamed.contains_key(path)
                 && check_downloadable(path).is_ok()
             {
@@ -135,19 +134,21 @@ impl WorkingCopy {
         large: &LargeRows<'_>,
     ) -> Result<Option<Original>, Failure> {
         // The upload reports a file that cannot be read.
-        let alike = find_alike(&self.folder.join(path), &large[&stamp.size]).await.unwrap_or_default();
+        let alike = large[&stamp.size].find_alike(&self.folder.join(path)).await.unwrap_or_default();
         let (repository, commit) = (&self.link.source.repository, named(&self.link.commit)?);
         let mut refusal = Ok(());
-        for (other, checksum) in alike {
-            let object = self.locate_object(&other)?;
-            let entry = match self.client.stat_object(repository, &commit, &object).await {
-                Ok(found) if found.entry.checksum == checksum => found.entry,
-                Err(error) if error.is_retryable() => return Err(error.into()),
-                _ => continue,
-            };
-            refusal = refuse_renamed(&other, &entry, path);
-            if refusal.is_ok() {
-                return Ok(Some(Original { path: object, checksum, stamp }));
+        for (checksum, others) in alike {
+            for &other in others.iter().take(MOST_ORIGINALS) {
+                let object = self.locate_object(other)?;
+                let entry = match self.client.stat_object(repository, &commit, &object).await {
+                    Ok(found) if found.entry.checksum == checksum => found.entry,
+                    Err(error) if error.is_retryable() => return Err(error.into()),
+                    _ => continue,
+                };
+                refusal = refuse_renamed(other, &entry, path);
+                if refusal.is_ok() {
+                    return Ok(Some(Original { path: object, checksum, stamp }));
+                }
             }
         }
         refusal.map(|()| None)
@@ -248,32 +249,9 @@ impl WorkingCopy {
 fn group_large(rows: &Rows) -> LargeRows<'_> {
     let mut large = LargeRows::new();
     for (path, row) in rows.iter().filter(|(_, row)| row.version.size >= LEAST_DUPLICATE_BYTES) {
-        large.entry(row.version.size).or_default().entry(&row.version.checksum).or_default().push(path);
+        large.entry(row.version.size).or_default().add(path, &row.version.checksum);
     }
     large
-}
-
-/// Returns the first paths that have the data of `file`, each with its checksum. The file is read once for each form of checksum,
-/// however many objects have its size.
-async fn find_alike(
-    file: &Path,
-    by_checksum: &HashMap<&str, Vec<&str>>,
-) -> io::Result<Vec<(String, String)>> {
-    let mut examples = BTreeMap::new();
-    for &checksum in by_checksum.keys() {
-        let parts = checksum.split_once('-').map(|(_, count)| count);
-        examples.insert((checksum.len(), parts), checksum);
-    }
-    let body = Body::open(file).await?;
-    let mut alike = Vec::new();
-    for example in examples.into_values() {
-        for checksum in body.compute_checksums_like(example).await? {
-            for &path in by_checksum.get(checksum.as_str()).into_iter().flatten().take(MOST_ORIGINALS) {
-                alike.push((path.to_owned(), checksum.clone()));
-            }
-        }
-    }
-    Ok(alike)
 }
 
 /// Returns whether a copy for which the store has computed the checksum `of_copy` has the data of `file`. The file is known to have
@@ -295,31 +273,10 @@ fn build_metadata(path: &str, stamp: Stamp, carried: &Carried) -> BTreeMap<Strin
 
 #[cfg(test)]
 mod tests {
-    use md5::{Digest, Md5};
-
     use super::*;
+    use crate::working_copy::checksum_lookup::tests::{ABC, write_abc};
 
-    const ABC: &str = "900150983cd24fb0d6963f7d28e17f72";
     const OTHER: &str = "00000000000000000000000000000000";
-
-    fn write_abc() -> (tempfile::NamedTempFile, String) {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, "abc").unwrap();
-        (file, format!("{}-1", hex::encode(Md5::digest(Md5::digest("abc")))))
-    }
-
-    #[tokio::test]
-    async fn originals_are_found_by_whole_checksums_and_by_those_of_parts() {
-        let (file, of_parts) = write_abc();
-        let rows = HashMap::from([
-            (ABC, vec!["whole"]),
-            (of_parts.as_str(), vec!["parts"]),
-            (OTHER, vec!["other"]),
-            ("no hash", vec!["encrypted"]),
-        ]);
-        let alike = find_alike(file.path(), &rows).await.unwrap();
-        assert!(alike.iter().map(|(path, _)| path.as_str()).eq(["whole", "parts"]), "{alike:?}");
-    }
 
     #[tokio::test]
     async fn a_copy_counts_only_if_the_store_confirms_its_data() {

@@ -17,6 +17,7 @@ mod bring;
 mod cache;
 mod carry_out;
 mod changes;
+mod checksum_lookup;
 mod committed;
 mod compare;
 mod copies;
