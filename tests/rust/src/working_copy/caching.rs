@@ -160,6 +160,21 @@ async fn switching_back_downloads_only_what_the_branch_has_gained() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dry_run_tells_reusable_files_from_downloads_and_takes_nothing_from_the_cache() {
+    let user = User::with(&[("cached", "1"), ("staying", "2")]).await;
+    let folder = user.cloned("folder").await;
+    user.branch_off(&[("cached", "3")]).await;
+    user.switch("side", &folder).await;
+    user.publish(&[("copy", "2"), ("new", "4"), ("twin", "4")]).await;
+    assert_eq!(
+        user.typed(&folder, "checkout main --dry-run").await.done(),
+        "would reuse: cached (1 B)\nwould reuse: copy (1 B)\nwould download: new (1 B)\nwould reuse: twin (1 B)\n\
+         would download 1 file (1 B), would reuse 3\n"
+    );
+    assert_eq!(user.switch("main", &folder).await, (1, 3));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cached_file_that_is_edited_cut_or_gone_is_downloaded() {
     let user = User::with(&[("a", "a1"), ("b", "b1"), ("c", "c1"), ("d", "d1")]).await;
     let folder = user.cloned("folder").await;

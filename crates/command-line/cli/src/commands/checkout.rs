@@ -100,7 +100,7 @@ impl Checkout {
         let start = format!("the branch '{name}' at commit {}", ShortId(&goal.commit));
         if self.dry_run {
             console.note(format_args!("would create {start}"));
-            return show_plan(&preview.plan, console).await;
+            return show_plan(copy, &preview, console).await;
         }
         let source = RefExpression::parse(&goal.commit.to_hex())?;
         client.create_branch(CreateBranch { repository, name, source, hidden: false }).await?;

@@ -62,7 +62,7 @@ impl Reset {
             )));
         }
         if self.dry_run {
-            return show_plan(&preview.plan, console).await;
+            return show_plan(&copy, &preview, console).await;
         }
         let mut tally = Tally::new("downloaded");
         match Box::pin(copy.put_back(commit, &preview, self.parallel, &mut tally, console)).await {

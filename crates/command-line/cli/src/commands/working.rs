@@ -94,7 +94,7 @@ pub(crate) async fn update(
 ) -> Result<Exit, Failure> {
     let preview = look_ahead(copy, goal, console).await?;
     if dry_run {
-        return show_plan(&preview.plan, console).await;
+        return show_plan(copy, &preview, console).await;
     }
     let exit = bring(copy, goal, &preview, parallel, console).await?;
     if preview.scan.files.is_empty() && !preview.plan.kept.is_empty() {
@@ -148,7 +148,12 @@ pub(crate) async fn bring(
 }
 
 /// Shows the steps of a plan as a dry run.
-pub(crate) async fn show_plan(plan: &Plan, console: &mut Console) -> Result<Exit, Failure> {
+pub(crate) async fn show_plan(
+    copy: &WorkingCopy,
+    preview: &Preview,
+    console: &mut Console,
+) -> Result<Exit, Failure> {
+    let (plan, reused) = (&preview.plan, Box::pin(copy.foresee_reuse(preview)).await);
     let mut tally = Tally::new("downloaded").dry_run(true);
     for (path, file) in &plan.merge {
         let size = Some(file.size());
@@ -158,7 +163,13 @@ pub(crate) async fn show_plan(plan: &Plan, console: &mut Console) -> Result<Exit
         tally.take(Outcome::Deleted { path: path.clone() }, console).await?;
     }
     for (path, version) in &plan.fetch {
-        tally.take(Outcome::Done { path: path.clone(), size: version.size }, console).await?;
+        let (path, size) = (path.clone(), version.size);
+        let outcome = if reused.contains(&path) {
+            Outcome::Reused { path, size }
+        } else {
+            Outcome::Done { path, size }
+        };
+        tally.take(outcome, console).await?;
     }
     tally.finish(console).await
 }

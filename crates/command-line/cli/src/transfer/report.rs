@@ -31,7 +31,7 @@ pub(crate) enum Outcome {
     Failed { path: String, reason: String },
     /// It was deleted, because the source lacks it.
     Deleted { path: String },
-    /// A dry run would `upload`, `download`, `copy`, `merge` or `delete` it.
+    /// A dry run would `upload`, `download`, `reuse`, `copy`, `merge` or `delete` it.
     Planned {
         action: &'static str,
         path: String,
@@ -51,6 +51,7 @@ impl Outcome {
         match self {
             Self::Done { path, size } => Self::Planned { action, path, size: Some(size) },
             Self::Copied { path, size } => Self::Planned { action: "copy", path, size: Some(size) },
+            Self::Reused { path, size } => Self::Planned { action: "reuse", path, size: Some(size) },
             Self::Deleted { path } => Self::Planned { action: "delete", path, size: None },
             other => other,
         }
@@ -257,7 +258,8 @@ impl fmt::Display for Summary<'_> {
             write!(f, ", {copied} {} ({}) on the server", tally.copied, Size(tally.copied_bytes))?;
         }
         if tally.reused > 0 {
-            write!(f, ", reused {}", tally.reused)?;
+            let reused = if tally.dry_run { "would reuse" } else { "reused" };
+            write!(f, ", {reused} {}", tally.reused)?;
         }
         if tally.deleted > 0 {
             write!(f, ", {deleted} {}", tally.deleted)?;

@@ -6,7 +6,7 @@
 //! A deleted file that is wanted elsewhere is moved *aside*, to a temporary name in the folder. A file that will be replaced is copied
 //! there, because its path may never be empty: after a kill, that would count as a deletion by the user.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -57,17 +57,38 @@ impl WorkingCopy {
     /// Finds the local data for a plan that fetches from `goal`, and makes room in the cache for the files that it gives up.
     pub(super) async fn prepare_reuse(&self, goal: CommitId, preview: &Preview) -> Result<Reuse, Failure> {
         let survey = Survey::new(&self.index.rows, &preview.scan, &preview.plan);
-        let start = UpdateStart {
+        let (start, client, cache) = (self.describe_start(), self.client.clone(), self.file_cache.clone());
+        let prepared = on_disk(move || Reuse::prepare(start, client, goal, survey, cache.as_ref())).await;
+        prepared.map_err(Failure::local("look for local files"))
+    }
+
+    /// Returns the files of a plan for which local data is at hand. It reads no data, so an update may still download some of them.
+    pub(crate) async fn foresee_reuse(&self, preview: &Preview) -> BTreeSet<String> {
+        let (start, cache) = (self.describe_start(), self.file_cache.clone());
+        let cached = on_disk(move || cache.map(|cache| cache.list_keys(&start))).await;
+        let mut at_hand = cached.ok().flatten().unwrap_or_default();
+        let Survey { staying, moved, leaving, .. } =
+            Survey::new(&self.index.rows, &preview.scan, &preview.plan);
+        at_hand.extend(staying.into_values().chain(moved).chain(leaving).map(|file| file.key));
+        let mut reused = BTreeSet::new();
+        for (path, version) in &preview.plan.fetch {
+            // Identical files are downloaded once.
+            if version.erased.is_none() && !at_hand.insert(version.compute_key()) {
+                reused.insert(path.clone());
+            }
+        }
+        reused
+    }
+
+    fn describe_start(&self) -> UpdateStart {
+        UpdateStart {
             folder: self.folder.clone(),
             repository: self.link.source.repository.clone(),
             prefix: self.link.source.prefix.as_str().to_owned(),
             commit: self.link.commit,
             random: Arc::clone(&self.random),
             now: self.clock.now(),
-        };
-        let (client, cache) = (self.client.clone(), self.file_cache.clone());
-        let prepared = on_disk(move || Reuse::prepare(start, client, goal, survey, cache.as_ref())).await;
-        prepared.map_err(Failure::local("look for local files"))
+        }
     }
 
     /// Takes erased data out of the cache. After an update that `has_changed_files`, also brings it within its bound.

@@ -1,6 +1,6 @@
 //! What one update takes from the file cache, and what it puts in.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -62,6 +62,16 @@ impl FileCache {
         }
         let filling = FillingBatch::create(&self.folder, owner, start.now, &*start.random)?;
         Ok(Intake(Some(Arc::new(Admission::new(filling, start, &admitted)?))))
+    }
+
+    /// Returns the keys of the cached files that an update may take.
+    pub(crate) fn list_keys(&self, start: &UpdateStart) -> HashSet<ContentKey> {
+        let (mut batches, owner) = (
+            self.list_batches().unwrap_or_default(),
+            BatchOwner::new(&self.server, &start.repository, &start.folder),
+        );
+        batches.retain(|batch| batch.owner == owner && self.max_bytes > 0);
+        batches.iter().flat_map(CacheBatch::list_files).map(|file| file.key).collect()
     }
 
     /// Returns the bound of the cache after an update.
