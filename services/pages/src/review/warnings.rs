@@ -15,8 +15,9 @@ pub(super) fn without_two_dot(note: &str) -> &str {
 
 /// Rewords a warning about the cause of a conflict, or about a merge that was undone. Returns `None` for other warnings.
 pub(crate) fn reword(visit: &Visit, text: &str) -> Option<(String, Option<WayOut>)> {
-    if text.contains(CHOOSING) {
-        return Some((without_options(text), None));
+    let plain = without_options(text);
+    if plain != text {
+        return Some((plain, None));
     }
     let (undo, _) = text.strip_prefix("commit ")?.split_once(" undid the merge ")?;
     let (fact, command) = text.split_once(": `braid revert braid://")?;
@@ -32,9 +33,13 @@ pub(crate) fn reword(visit: &Visit, text: &str) -> Option<(String, Option<WayOut
 
 /// How the options of the command line begin that resolve a conflict.
 const CHOOSING: &str = ": choose with `--take ";
+/// The same for the rows of a file.
+const CHOOSING_ROWS: [&str; 3] =
+    [": decide it with `--", ": decide them with `--", ": merge its rows with `--"];
 
 /// Drops those options from each clause of a message, because the page of the conflicts has controls for them.
 pub(super) fn without_options(message: &str) -> String {
+    let message = CHOOSING_ROWS.iter().fold(message.to_owned(), |text, start| text.replace(start, CHOOSING));
     let mut parts = message.split(CHOOSING);
     let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -56,5 +61,16 @@ mod tests {
         let message =
             format!("2 paths conflict; one moved{options}, or `--follow-moves`; both rewrote{options}.");
         assert_eq!(without_options(&message), "2 paths conflict; one moved; both rewrote.");
+    }
+
+    #[test]
+    fn the_options_for_rows_go_too() {
+        let message = "no key matches 'a': merge its rows with `--key a=COLUMN`, or take it whole with `--take`; \
+                       the rows of 'b' have 1 conflict: decide it with `--take-row`; \
+                       the rows of 'c' have 2 conflicts: decide them with `--take-row`.";
+        assert_eq!(
+            without_options(message),
+            "no key matches 'a'; the rows of 'b' have 1 conflict; the rows of 'c' have 2 conflicts."
+        );
     }
 }

@@ -183,6 +183,25 @@ async fn a_preference_decides_only_the_conflicting_cells_and_take_the_whole_file
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_preference_takes_no_file_of_rows_that_the_keys_miss() {
+    let work = Labelling::new("baa").await;
+    fs::write(work.folder.join("other"), "mine").unwrap();
+    work.user.publish(&[(FILE, &table("aca")), ("other", "theirs")]).await;
+    let before = files(&work.folder);
+    for preference in ["--force", "--keep"] {
+        let ended = work.run("pull", &["--key", "Labels.csv=id", preference]).await;
+        ended.refused("neither --keep nor --force");
+        assert!(ended.stdout.starts_with("! labels.csv\n  no key matches this file"), "{ended:?}");
+        assert_eq!(files(&work.folder), before);
+    }
+    work.run("pull", &["--key", "Labels.csv=id", "--force", "--take", "ours:labels.csv"]).await.done();
+    assert_eq!(
+        files(&work.folder),
+        [(FILE.to_owned(), table("baa")), ("other".to_owned(), "theirs".to_owned())]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn force_does_not_delete_a_taken_file_that_is_in_the_way_of_a_folder() {
     let work = Labelling::new("baa").await;
     work.user.delete(FILE).await;
@@ -258,7 +277,7 @@ async fn a_file_that_both_added_is_merged_and_an_ignored_one_is_not() {
 async fn an_unreadable_row_keeps_both_sides() {
     let work = Labelling::diverged("baa", "aca").await;
     fs::write(work.folder.join(FILE), table("baa") + "4,too,many\n").unwrap();
-    work.expect_refusal("its rows were not merged").await;
+    work.expect_refusal("this file cannot be merged by rows: in the destination").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -165,7 +165,7 @@ async fn a_file_outside_the_selection_is_shown_and_replaces_no_unseen_object() {
         user.typed(&folder, line).await.refused("outside the selection cannot be committed: images/x");
     }
     user.typed(&folder, "commit -m x -- labels").await.done();
-    user.typed(&folder, "select --add images/").await.refused("nothing was done");
+    user.typed(&folder, "select --add images/").await.refused("changed here, so nothing was done");
 
     // Git brings a newer link together with a wider selection.
     let old = history(&user.client, "main").await[0].to_hex();

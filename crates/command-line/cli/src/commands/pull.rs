@@ -26,8 +26,8 @@ whose change counts there: with --force the branch's files replace yours, with -
 
 With --key, the rows of a CSV, TSV or JSON Lines file that both changed are combined, and the result is a change for your next commit.
 Its conflicts are listed by key and column, each with the --take-row that resolves it: `ours` is your file, `theirs` is the branch's.
---keep and --force resolve the others, and keep all other changes of both. Only --take takes such a file whole. The patterns of --key
-and --take start at FOLDER.")]
+--keep and --force resolve the others, and keep all other changes of both. With --key, only --take takes such a file whole, even
+if no key matches it. The patterns of --key and --take start at FOLDER.")]
 pub struct Pull {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]

@@ -61,6 +61,10 @@ pub(crate) async fn look_ahead(
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
         }
+        _ if preview.plan.row_conflicts.values().any(|file| file.is_missed) => {
+            "With --key, neither --keep nor --force takes a file of rows whole. Give a key that matches it, or take a whole one: \
+             `--take ours:FILE` drops the branch's changes to it, and `--take theirs:FILE` drops yours"
+        }
         _ if keyed.iter().any(|file| file.rows.total == 0) => {
             "Your file is the destination of the merge, and the branch's is the source. Where rows cannot be merged, mend your file, \
              or take a whole one: `--take ours:FILE` drops the branch's changes to it, and `--take theirs:FILE` drops yours"
@@ -76,8 +80,10 @@ pub(crate) async fn look_ahead(
     };
     let count = Count(preview.plan.conflicts.len() as u64, "path");
     let doubts = doubts.iter().take(NAMED).fold(String::new(), |all, doubt| format!("{all}; {doubt}"));
+    let is_only_here = goal.operation == "select" && goal.commit == copy.link.commit;
+    let also = if is_only_here { String::new() } else { format!(" and on '{reference}'") };
     Err(Failure::Unfit(format!(
-        "{count} changed here and on '{reference}', so nothing was done: {paths}{doubts}. {way_out}"
+        "{count} changed here{also}, so nothing was done: {paths}{doubts}. {way_out}"
     )))
 }
 

@@ -29,9 +29,11 @@ use crate::working_copy::{WorkingCopy, remote};
 /// Number of files whose versions are downloaded together.
 const FETCHED_AT_A_TIME: usize = 8;
 
-const NO_KEY: &str = "no key is named for it; to combine its rows, add --key PATTERN=COLUMNS with the columns that identify a row";
-const NOT_ASKED_FOR: &str = "`--tables combine` combines the rows of both sides, by the repository's --key";
-const NO_ROWS: &str = "--key combines only CSV, TSV and JSON Lines files";
+const NO_KEY: &str =
+    "no key matches this file: merge its rows with `--key PATTERN=COLUMNS`, or take it whole with `--take`";
+const NOT_ASKED_FOR: &str = "only the repository's key matches this file, and the pull does not use it: merge its rows with \
+                             `--tables combine`, or take it whole with `--take`";
+const NO_ROWS: &str = "this file cannot be merged by rows: only CSV, TSV and JSON Lines files can";
 
 /// The merged rows of a file.
 #[derive(Debug, PartialEq, Eq)]
@@ -49,6 +51,8 @@ pub(crate) struct UnmergedFile {
     pub(crate) object: String,
     /// It has key columns only if a merge was tried.
     pub(crate) rows: RowConflicts,
+    /// Whether the user has given keys, and none of them matches it.
+    pub(crate) is_missed: bool,
 }
 
 /// A file whose rows are to be merged.
@@ -76,7 +80,8 @@ impl MergedFile {
 
 impl WorkingCopy {
     /// Decides anew about each overlap that has a key. If its rows cannot be merged, it is a conflict whichever side is preferred: the
-    /// user expects to lose only conflicting cells, and not a whole side.
+    /// user expects to lose only conflicting cells, and not a whole side. So is a file of rows that the user's keys miss, because a
+    /// pattern may be mistyped.
     ///
     /// # Errors
     /// [`Failure::Unfit`] if a choice of rows matches no conflict. Errors of the server and of the disk.
@@ -128,24 +133,35 @@ impl WorkingCopy {
             return Ok(Vec::new());
         }
         let of_repository = decisions.load_repository_keys(&self.client, &goal.source.repository).await?;
-        let mut keyed = Vec::new();
+        let mut candidates = Vec::new();
         for (path, stamp, version) in edited {
             let object = format!("{}{path}", goal.source.prefix);
             let named = of_repository.keys.columns_of(&object);
-            match decisions.keys.columns_of(&object).or(named.filter(|_| of_repository.are_asked_for)) {
-                Some(key) => keyed.push((path, object.clone(), key.to_vec(), stamp, version)),
-                None if choose_format(&path, "").is_none() => {}
-                None => plan.explain(&path, &object, if named.is_some() { NOT_ASKED_FOR } else { NO_KEY }),
+            let key = decisions.keys.columns_of(&object).or(named.filter(|_| of_repository.are_asked_for));
+            let key = key.map(<[String]>::to_vec).ok_or(if named.is_some() { NOT_ASKED_FOR } else { NO_KEY });
+            match key {
+                Err(_) if decisions.keys.is_empty() && choose_format(&path, "").is_none() => {}
+                Err(reason) if decisions.keys.is_empty() => plan.explain(&path, &object, reason, false),
+                key => candidates.push((path, object, key, stamp, version)),
             }
         }
-        let paths = keyed.iter().map(|(path, ..)| path.as_str()).collect();
+        let paths = candidates.iter().map(|(path, ..)| path.as_str()).collect();
         let entries =
             remote::entries(&self.client, &goal.source, &goal.commit, &paths, self.index.rows.len()).await?;
         let mut files = Vec::new();
-        for (path, object, key, stamp, version) in keyed {
-            match entries.get(&path).and_then(|entry| choose_format(&path, &entry.content_type)) {
-                Some(format) => files.push(KeyedFile { path, object, key, format, stamp, version }),
-                None => plan.explain(&path, &object, NO_ROWS),
+        for (path, object, key, stamp, version) in candidates {
+            let content_type = entries.get(&path).map_or("", |entry| entry.content_type.as_str());
+            match (choose_format(&path, content_type), key) {
+                (Some(format), Ok(key)) => {
+                    files.push(KeyedFile { path, object, key, format, stamp, version })
+                }
+                (Some(_), Err(reason)) => {
+                    plan.withdraw(&path);
+                    plan.conflicts.insert(path.clone());
+                    plan.explain(&path, &object, reason, true);
+                }
+                (None, Ok(_)) => plan.explain(&path, &object, NO_ROWS, false),
+                (None, Err(_)) => {}
             }
         }
         Ok(files)
@@ -222,10 +238,11 @@ impl WorkingCopy {
 
 impl Plan {
     /// Says why the rows of a file were not merged, if it is a conflict.
-    fn explain(&mut self, path: &str, object: &str, reason: &str) {
+    fn explain(&mut self, path: &str, object: &str, reason: &str, is_missed: bool) {
         if self.conflicts.contains(path) {
             let rows = RowConflicts { reason: reason.to_owned(), ..RowConflicts::default() };
-            self.row_conflicts.insert(path.to_owned(), UnmergedFile { object: object.to_owned(), rows });
+            self.row_conflicts
+                .insert(path.to_owned(), UnmergedFile { object: object.to_owned(), rows, is_missed });
         }
     }
 
@@ -250,11 +267,13 @@ impl Plan {
                 rows.total = total;
                 rows.conflicts = first.into_iter().map(convert_conflict).collect();
             }
-            Err(TransferError::File(cause)) => rows.reason = format!("its rows were not merged: {cause}"),
+            Err(TransferError::File(cause)) => {
+                rows.reason = format!("this file cannot be merged by rows: {cause}")
+            }
             Err(TransferError::All(failure)) => return Err(failure),
         }
         self.conflicts.insert(path.clone());
-        self.row_conflicts.insert(path, UnmergedFile { object: file.object.clone(), rows });
+        self.row_conflicts.insert(path, UnmergedFile { object: file.object.clone(), rows, is_missed: false });
         Ok(())
     }
 }

@@ -229,12 +229,45 @@ async fn a_strategy_takes_no_file_whose_rows_cannot_be_merged() {
 }
 
 #[tokio::test]
+async fn a_strategy_takes_no_file_of_rows_that_the_keys_of_the_request_miss() {
+    let edits = Edits::new(APART).await;
+    let mistyped = edits.build_request(&[(ROW_KEYS_KEY, r#"[{"paths": "A.csv", "columns": ["id"]}]"#)]);
+    for strategy in [Strategy::SourceWins, Strategy::DestWins] {
+        let request = MergeRequest { strategy, ..mistyped.clone() };
+        let error = edits.merge(&request).await.unwrap_err();
+        assert_eq!((error.code(), error.subject()), (Code::MergeConflict, FILE));
+        assert!(error.message().contains("no key matches 'a.csv'"), "{error}");
+        let reason = edits.list(&SystemScope, &request).await.remove(0).unwrap().reason;
+        assert!(reason.starts_with("no key matches this file: ") && reason.ends_with("`--take`"), "{reason}");
+    }
+    edits.commit("main", "b.txt", "ours").await;
+    edits.commit("side", "b.txt", "theirs").await;
+    let choices = choices(&[(FILE, Side::Dest)]);
+    edits.merge(&MergeRequest { strategy: Strategy::SourceWins, choices, ..mistyped }).await.unwrap();
+    assert_eq!(edits.lake.content("main").await, content([(FILE, "b-a"), ("b.txt", "theirs")]));
+}
+
+#[tokio::test]
+async fn a_strategy_takes_a_file_that_only_the_keys_of_the_repository_miss() {
+    let edits = Edits::new(APART).await;
+    edits
+        .set_metadata(&[(ROW_KEYS_KEY, r#"[{"paths": "b.csv", "columns": ["id"]}]"#), COMBINE])
+        .await
+        .unwrap();
+    edits.lake.try_merge("side", "main", Strategy::SourceWins).await.unwrap();
+    assert_eq!(edits.stat("main").await.checksum, "a-c");
+}
+
+#[tokio::test]
 async fn a_version_without_data_leaves_a_conflict_that_can_be_listed() {
     let edits = Edits::new(["missing", "b-a", "a-c"]).await;
     let request = edits.build_request(&[KEYS]);
     assert_eq!(edits.merge(&request).await.unwrap_err().code(), Code::MergeConflict);
     let rows = edits.list(&SystemScope, &request).await.remove(0).unwrap();
-    assert!(rows.reason.contains("missing or damaged"), "{rows:?}");
+    assert_eq!(
+        rows.reason,
+        "this file cannot be merged by rows: the data of one of its versions is missing or damaged"
+    );
     assert_eq!(edits.list_calls().last(), Some(&"try"), "the loss is not remembered");
 }
 

@@ -180,8 +180,8 @@ impl ConflictSummary {
     /// Returns the files that fail a merge with a strategy, because their rows are not merged.
     pub(super) fn of_blocking_files(rows: &RowDecisions, landing: Landing<'_>) -> Self {
         let mut summary = Self::new(&rows.blocking, rows, &landing.visible());
-        let way_out = "a strategy never takes a file with a key whole: choose a side with `--take`, or merge with \
-                       `--tables refuse` and without keys";
+        let way_out = "in a merge with keys, a strategy never takes a file of rows whole: choose a side with `--take`, \
+                       or merge with `--tables refuse` and without keys";
         summary.about_rows.push(way_out.to_owned());
         summary
     }

@@ -3,7 +3,8 @@
 //! A file is *keyed* if both sides changed it, no choice takes it whole, it is in no table or unit, and a key applies to it: one of
 //! the request, or one of the repository if tables are combined. The [`TableStore`] merges its rows, and the result is put on top of
 //! the merged tree like a combined table. If the rows are not merged, the file stays a conflict that only a choice for its path
-//! resolves, because a strategy would drop changes that the request has asked to keep.
+//! resolves, because a strategy would drop changes that the request has asked to keep. If the request has keys of its own, that
+//! also holds for a file of rows that no key matches, because a pattern may be mistyped.
 //!
 //! | module | what it does |
 //! |---|---|
@@ -69,7 +70,7 @@ pub(super) struct RowDecisions {
     pub(super) fails_anyway: bool,
     /// The keyed files that stay conflicts.
     unmerged: BTreeMap<String, RowConflicts>,
-    /// Those of them that have rows. They fail a merge even with a strategy.
+    /// Those of them that have rows, and the files of rows that the request's keys miss. They fail a merge even with a strategy.
     pub(super) blocking: Vec<Conflict>,
     /// As [`FinishedMerge::decided_files`](super::FinishedMerge::decided_files).
     pub(super) decided_files: Vec<String>,
@@ -124,6 +125,10 @@ impl RowFiles {
         (conflict.dest.is_some() && conflict.source.is_some() && !is_in_table).then_some(path)
     }
 
+    fn find_path_with_rows<'c>(&self, conflict: &'c Conflict) -> Option<&'c str> {
+        self.find_plain_path(conflict).filter(|path| self.has_rows(path, conflict))
+    }
+
     fn find_key(&self, path: &str) -> Option<&[String]> {
         let of_repository = || self.repository_keys.columns_of(path).filter(|_| self.uses_repository_keys);
         self.request.keys.columns_of(path).or_else(of_repository)
@@ -151,9 +156,8 @@ impl Merger<'_> {
         let (files, mut rows) =
             (self.open_row_files(decisions, trees, rules).await?, RowDecisions::default());
         if let Some(files) = files.as_ref().filter(|files| files.has_keys()) {
-            let (keyed, fails_anyway) = self.find_keyed_files(files, decisions, trees, rules).await?;
+            let keyed = self.find_keyed_files(files, decisions, trees, rules, &mut rows).await?;
             rows.has_keyed_files = !keyed.is_empty();
-            rows.fails_anyway = fails_anyway;
             let allowed = rows.drop_forbidden(files, keyed, landing)?;
             let planner = FilePlanner {
                 merger: self,
@@ -162,7 +166,7 @@ impl Merger<'_> {
                 disputed: decisions.disputed().map(|path| &path[..]).collect(),
                 base,
                 rules,
-                is_trial: self.is_trial || fails_anyway,
+                is_trial: self.is_trial || rows.fails_anyway,
             };
             let planned = planner.plan_all(allowed, &mut rows).await?;
             self.finish_files(files, planned, decisions, &mut rows).await?;
@@ -210,17 +214,18 @@ impl Merger<'_> {
         }))
     }
 
-    /// Also returns whether another conflict fails the merge.
+    /// Also notes in `rows` whether another conflict fails the merge.
     async fn find_keyed_files(
         &self,
         files: &RowFiles,
         decisions: &Decisions,
         trees: Trees,
         rules: MergeRules<'_>,
-    ) -> Result<(Vec<Conflict>, bool)> {
+        rows: &mut RowDecisions,
+    ) -> Result<Vec<Conflict>> {
         let (mut conflicts, choices) =
             (self.conflicts_of(trees), decisions.tables.outcomes.choices(rules.choices)?);
-        let (mut keyed, mut fails_anyway) = (Vec::new(), false);
+        let mut keyed = Vec::new();
         while let Some(conflict) = conflicts.next().await? {
             if choices.side(&String::from_utf8_lossy(&conflict.key)).is_some() {
                 continue;
@@ -228,11 +233,15 @@ impl Merger<'_> {
             if files.find_plain_path(&conflict).and_then(|path| files.find_key(path)).is_some() {
                 self.bases.memory.keep(1, 2 * conflict.memory_bytes())?;
                 keyed.push(conflict);
-            } else {
-                fails_anyway |= rules.strategy == Strategy::Refuse;
+            } else if rules.strategy == Strategy::Refuse {
+                rows.fails_anyway = true;
+            } else if !files.request.keys.is_empty() && files.find_path_with_rows(&conflict).is_some() {
+                self.bases.memory.keep(1, conflict.memory_bytes())?;
+                rows.fails_anyway = true;
+                rows.blocking.push(conflict);
             }
         }
-        Ok((keyed, fails_anyway))
+        Ok(keyed)
     }
 
     /// Gets the outcomes of the files, and notes them.

@@ -17,17 +17,20 @@ use crate::operation::merge::sides::Landing;
 pub(crate) const EXPLAINED_FILES: usize = 3;
 
 impl RowFiles {
-    /// Returns how a merge of the rows of a file without a key is asked for; `None` if it has no rows.
-    fn suggest_merge(&self, conflict: &Conflict) -> Option<RowConflicts> {
-        let path = self.find_plain_path(conflict).filter(|path| self.has_rows(path, conflict))?;
+    /// Returns how a merge of the rows of a file without a key is asked for; `None` if it has no rows. The reason calls it `file`.
+    fn suggest_merge(&self, conflict: &Conflict, file: &str) -> Option<RowConflicts> {
+        let path = self.find_path_with_rows(conflict)?;
+        let advise = |option: &str| format!("merge its rows with `{option}`, or take it whole with `--take`");
         let Some(columns) = self.repository_keys.columns_of(path) else {
             let key = format!("{}=COLUMN", literal_pattern(path));
-            let reason = format!("no key matches them, so name one with `--key {}`", ShellWord(&key));
+            let reason = format!("no key matches {file}: {}", advise(&format!("--key {}", ShellWord(&key))));
             return Some(RowConflicts { reason, ..RowConflicts::default() });
         };
         Some(RowConflicts {
-            reason: "that was not asked for, and `--tables combine` merges them by the repository's key"
-                .to_owned(),
+            reason: format!(
+                "only the repository's key matches {file}, and the merge does not use it: {}",
+                advise("--tables combine")
+            ),
             key_columns: if self.request.readable.contains(path) { columns.to_vec() } else { Vec::new() },
             ..RowConflicts::default()
         })
@@ -37,8 +40,13 @@ impl RowFiles {
 impl RowDecisions {
     /// Returns what is known about the rows of a conflicting path; `None` if it has none.
     pub(crate) fn describe(&self, conflict: &Conflict) -> Option<RowConflicts> {
-        let known = self.unmerged.get(str::from_utf8(&conflict.key).ok()?).cloned();
-        known.or_else(|| self.files.as_ref()?.suggest_merge(conflict))
+        let Some(mut rows) = self.unmerged.get(str::from_utf8(&conflict.key).ok()?).cloned() else {
+            return self.files.as_ref()?.suggest_merge(conflict, "this file");
+        };
+        if !rows.reason.is_empty() {
+            rows.reason.insert_str(0, "this file cannot be merged by rows: ");
+        }
+        Some(rows)
     }
 
     /// Returns that as a clause of an error.
@@ -47,8 +55,7 @@ impl RowDecisions {
         if let Some(rows) = self.unmerged.get(path) {
             return Some(explain_file(path, rows));
         }
-        let suggestion = self.files.as_ref()?.suggest_merge(conflict)?;
-        Some(format!("the rows of '{path}' are not merged: {}", suggestion.reason))
+        Some(self.files.as_ref()?.suggest_merge(conflict, &format!("'{path}'"))?.reason)
     }
 
     /// Returns such clauses for the first keyed files that stay conflicts.
