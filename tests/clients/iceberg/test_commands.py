@@ -206,7 +206,8 @@ def test_diff_marks_only_the_tables_that_the_merge_refuses(lake):
         write(lake, branch, 2)
         append(lake, branch, 2)
     assert (conflicts("main"), conflicts("main", "--tables", "combine")) == ([PATH, version(1)], [])
-    assert "drops the other side's new rows" in attempt(lake, "merge", lake.address("dev"), "main").stderr
+    refusal = attempt(lake, "merge", lake.address("dev"), "main").stderr
+    assert "hint: add --tables combine" in refusal and "drops the other side's new rows" in refusal
     lake.run("repo", "options", lake.name, "--tables", "combine")
     assert conflicts("main") == conflicts("main@") == []
     write(lake, "dev", 3).delete()

@@ -8,6 +8,7 @@ use braid_types::{Code, Error, Reason};
 use serde::Serialize;
 
 use crate::exit::Exit;
+use crate::remedies::Remedies;
 
 /// The error of a command.
 #[derive(Debug, thiserror::Error)]
@@ -15,6 +16,14 @@ pub(crate) enum Failure {
     /// The server or the object store refused, or could not be reached.
     #[error(transparent)]
     Service(#[from] Error),
+    /// The server refused a merge for its conflicts.
+    #[error("{error}")]
+    Conflicts {
+        /// The server's error.
+        error: Box<Error>,
+        /// What would resolve them.
+        remedies: Remedies,
+    },
     /// A local I/O operation failed.
     #[error("cannot {what}: {source}")]
     Local {
@@ -70,9 +79,12 @@ impl Failure {
             Self::Usage(_) | Self::Setting(_) | Self::ConfigFile { .. } => Exit::Usage,
             // The reader closed the pipe because it has read enough.
             Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Done,
-            Self::Service(_) | Self::Local { .. } | Self::Unfit(_) | Self::Output(_) | Self::Declined => {
-                Exit::Refused
-            }
+            Self::Service(_)
+            | Self::Conflicts { .. }
+            | Self::Local { .. }
+            | Self::Unfit(_)
+            | Self::Output(_)
+            | Self::Declined => Exit::Refused,
             Self::Interrupted => Exit::Interrupted,
         }
     }
@@ -81,6 +93,7 @@ impl Failure {
     fn code(&self) -> &'static str {
         match self {
             Self::Service(error) => error.code().name(),
+            Self::Conflicts { error, .. } => error.code().name(),
             Self::Local { .. } | Self::Unfit(_) | Self::Output(_) => "local_failure",
             Self::Usage(_) | Self::Setting(_) | Self::ConfigFile { .. } => "usage",
             Self::Declined => "declined",
@@ -90,7 +103,11 @@ impl Failure {
 
     /// Returns the failure as JSON.
     pub(crate) fn to_json(&self) -> String {
-        let service = if let Self::Service(error) = self { Some(error) } else { None };
+        let service = match self {
+            Self::Service(error) => Some(error),
+            Self::Conflicts { error, .. } => Some(&**error),
+            _ => None,
+        };
         let facts = Facts {
             code: self.code(),
             reason: service.and_then(Error::reason).map(Reason::name),

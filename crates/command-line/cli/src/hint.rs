@@ -8,6 +8,7 @@ use braid_types::{Code, Error, PathPrefix, Reason, RefExpression, RepositoryName
 use crate::address::{TreeAddress, directory, split_range};
 use crate::command::Command;
 use crate::failure::Failure;
+use crate::remedies::CHOOSE_SIDES;
 use crate::similar::{searched_repository, suggestion};
 
 /// The permission to change which branches are protected.
@@ -33,9 +34,9 @@ impl Called {
     pub(crate) fn new(command: &Command, words: &[String], endpoint: String) -> Self {
         let resolving = match command {
             Command::Merge(merge) if merge.is_promotion() => None,
-            Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => Some(
-                "use --strategy source-wins or dest-wins for all conflicts, or --take for some paths; for a table, that drops the other side's new rows: see --help",
-            ),
+            Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => {
+                Some(CHOOSE_SIDES)
+            }
             Command::Branch(branch) if branch.is_rollback() => {
                 Some("use --strategy dest-wins to leave such tables as they are, and roll back the rest")
             }
@@ -66,6 +67,7 @@ impl Called {
 pub(crate) async fn next_step(failure: &Failure, called: &Called, client: &Client) -> Option<String> {
     let looked_up = match failure {
         Failure::Service(error) => Box::pin(explain(client, error, called)).await,
+        Failure::Conflicts { remedies, .. } => Some(remedies.to_string()),
         _ => None,
     };
     looked_up.or_else(|| hint(failure, called))

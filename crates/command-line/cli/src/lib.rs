@@ -16,6 +16,7 @@ mod local_rows;
 mod moment;
 mod on_interrupt;
 mod options;
+mod remedies;
 mod remote_tree;
 mod row_merges;
 mod rule_set;

@@ -33,7 +33,12 @@ async fn the_printed_option_decides_a_conflict_and_all_other_changes_stay() {
 
     let unasked = run("merge braid://lake/side main");
     assert!(unasked.code == Some(1) && unasked.stdout.contains("--key"), "{unasked:?}");
+    unasked.refused(1, &["hint: add --key"]);
+    run("diff braid://lake/main side").refused(0, &["in `braid merge`, add --key"]);
+    run("merge braid://lake/side main --key labels.csv=id --strategy source-wins")
+        .refused(1, &["no key matches 'day=1/labels.csv'", "otherwise, use --take ours:PATTERN"]);
     let merge = "merge braid://lake/side main --key **/*.csv=id";
+    run(merge).refused(1, &["hint: add --take-row"]);
     let listed: Value = serde_json::from_str(&run(&format!("{merge} -o json")).stdout).unwrap();
     let conflict = &listed["rows"]["conflicts"][0];
     assert_eq!(listed["rows"]["total"], 1);

@@ -7,6 +7,7 @@ use futures::StreamExt;
 
 use crate::failure::Failure;
 use crate::hint::is_hidden_conflict;
+use crate::remedies::Remedies;
 use crate::session::Session;
 use crate::text::{Count, ShortId};
 use crate::view::ConflictView;
@@ -27,7 +28,8 @@ conflicts: for example, two updates in one partition.
 
 With --key, the rows of a CSV, TSV or JSON Lines file are combined. Its conflicts are then listed by
 key and column, each with the --take-row that resolves it. --strategy resolves the others, and
---take still takes the whole file. --tables combine uses the keys of `repo options --key`.
+only --take takes such a file whole, even if no key matches it. --tables combine uses the keys of
+`repo options --key`.
 
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."
@@ -80,18 +82,23 @@ pub(super) async fn failed(error: Error, request: ListConflicts, mut session: Se
     if error.code() != Code::MergeConflict || is_hidden_conflict(&error) {
         return error.into();
     }
-    match show_conflicts(request, &mut session).await {
+    let mut remedies = Remedies::of_failure(&request, &error);
+    match show_conflicts(request, &mut remedies, &mut session).await {
         // The conflict error is still the one to report.
         Err(Failure::Service(unlisted)) => {
             session.console.note(format_args!("the conflicts cannot be listed: {unlisted}"));
-            error.into()
         }
-        Err(unlisted) => unlisted,
-        Ok(()) => error.into(),
+        Err(unlisted) => return unlisted,
+        Ok(()) => {}
     }
+    Failure::Conflicts { error: Box::new(error), remedies }
 }
 
-async fn show_conflicts(request: ListConflicts, session: &mut Session<'_>) -> Result<(), Failure> {
+async fn show_conflicts(
+    request: ListConflicts,
+    remedies: &mut Remedies,
+    session: &mut Session<'_>,
+) -> Result<(), Failure> {
     let incoming = match &request {
         ListConflicts::Merge(_) => "in the source",
         ListConflicts::CherryPick(_) => "in the commit",
@@ -102,7 +109,11 @@ async fn show_conflicts(request: ListConflicts, session: &mut Session<'_>) -> Re
     let mut conflicts = session.client.list_conflicts(request);
     let mut count = 0;
     while let Some(conflict) = conflicts.next().await {
-        session.console.show(&ConflictView::new(conflict?, incoming)).await?;
+        let conflict = conflict?;
+        if let Some(rows) = &conflict.rows {
+            remedies.add_rows(rows);
+        }
+        session.console.show(&ConflictView::new(conflict, incoming)).await?;
         count += 1;
     }
     session.console.note(Count(count, "conflict"));

@@ -24,6 +24,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::OutputFormat;
+use crate::remedies::Remedies;
 use crate::session::Session;
 use crate::text::ShortId;
 use crate::view::{ChangeView, SummaryView};
@@ -177,11 +178,12 @@ impl Diff {
             session.console.note(format_args!("'{right}' is at commit {}", ShortId(found.source_commit_id)));
         }
         let changes = self.changes(&session)?;
-        let summary = Box::pin(self.show_changes(changes, comparison.as_ref(), &mut session)).await?;
+        let (summary, remedies) =
+            Box::pin(self.show_changes(changes, comparison.as_ref(), &mut session)).await?;
         if self.listing.summary {
             session.console.show(&states.with(&summary)).await?;
         }
-        note_conflicts(&summary, session.console);
+        note_conflicts(&summary, &remedies, session.console);
         Box::pin(self.note_prefix(&summary, &mut session)).await;
         if comparison.is_some_and(|found| found.has_hidden_changes) {
             warn_of_hidden_changes(session.console);
@@ -216,23 +218,29 @@ impl Diff {
         Ok(Exit::Done)
     }
 
-    /// Shows each change, unless only the totals are wanted, and returns those.
+    /// Shows each change, unless only the totals are wanted, and returns those with what would resolve the conflicts.
     async fn show_changes(
         &self,
         mut changes: Entries<DiffItem>,
         comparison: Option<&Comparison>,
         session: &mut Session<'_>,
-    ) -> Result<SummaryView, Failure> {
+    ) -> Result<(SummaryView, Remedies), Failure> {
+        let mut remedies = Remedies::default();
         let (mut tables, mut summary) = (TableFacts::new(self), SummaryView::of(comparison));
         while let Some(mut change) = changes.next().await.transpose()? {
             tables.settle_conflicts(&mut change, &session.client).await?;
             summary.count(&change);
+            if let DiffItem::Entry(entry) = &change
+                && entry.conflict
+            {
+                remedies.add_marked(entry, !matches!(self.tables, Some(Tables::Combine)));
+            }
             if !self.listing.summary {
                 let view = tables.describe(change, session).await?;
                 session.console.show(&view).await?;
             }
         }
-        Ok(summary)
+        Ok((summary, remedies))
     }
 
     async fn note_prefix(&self, summary: &SummaryView, session: &mut Session<'_>) {
@@ -288,9 +296,9 @@ impl Diff {
     }
 }
 
-fn note_conflicts(summary: &SummaryView, console: &mut Console) {
+fn note_conflicts(summary: &SummaryView, remedies: &Remedies, console: &mut Console) {
     if summary.has_conflicts() {
-        console.note("to resolve conflicts, merge with --take ours:PATTERN, --take theirs:PATTERN or --strategy: see `braid merge --help`");
+        console.note(format_args!("to resolve conflicts in `braid merge`, {remedies}"));
     }
 }
 
