@@ -94,7 +94,11 @@ impl Merge<'_> {
 
     fn list_notes(&self) -> Vec<String> {
         let mut notes = Sentences::default();
-        self.versions.all.iter().flat_map(|version| &version.warnings).for_each(|warning| notes.add(warning));
+        for warning in self.versions.all.iter().flat_map(|version| &version.warnings) {
+            notes.add(&format!(
+                "{warning} If that misreads the file, check the merged rows and correct them by hand."
+            ));
+        }
         if self.order.is_order_of_source_lost() {
             notes.add(
                 "Both sides changed the order of the rows. The merged file has that of the destination.",

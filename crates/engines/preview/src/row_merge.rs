@@ -85,7 +85,8 @@ pub enum RowConflictKind {
     AddedCell,
     /// This side deleted a row that the other side edited.
     DeletedRow(MergeSide),
-    /// This side deleted a column in which the other side edited or added a value. The conflict shows the first such cell.
+    /// This side deleted a column in which the other side edited or added a value. The conflict shows the first such cell
+    /// behind the key of its row, as in `id=7, label=cat`.
     DeletedColumn(MergeSide),
     /// A version has several rows with this key. A decision takes all rows that its side has with the key.
     RepeatedKey,

@@ -176,7 +176,12 @@ fn describe(conflict: &RowConflict, key_columns: &[String]) -> String {
     let what = match conflict.kind {
         RowConflictKind::Cell => "both sides changed this cell",
         RowConflictKind::DeletedRow => "one side deleted this row, and the other edited it",
-        RowConflictKind::DeletedColumn => "one side deleted this column, and the other edited it",
+        RowConflictKind::DeletedColumn if conflict.source.is_none() => {
+            "the source deleted or renamed this column, and the destination changed it, first in the row below"
+        }
+        RowConflictKind::DeletedColumn => {
+            "the destination deleted or renamed this column, and the source changed it, first in the row below"
+        }
         RowConflictKind::RepeatedKey => "several rows have this key",
     };
     format!("{}: {what}", join(&Vec::from_iter(key.chain(column))))

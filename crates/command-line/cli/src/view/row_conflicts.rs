@@ -39,12 +39,13 @@ impl RowConflictsView {
         let key =
             cells.map(|(name, value)| format!("{} {}", quoted(name), quote_start(value, MAX_VALUE_CHARS)));
         let column = conflict.column.iter().map(|name| format!("column {}", quoted(name)));
-        write!(f, "\n  {}: {}", Vec::from_iter(key.chain(column)).join(", "), describe(conflict.kind).1)?;
+        write!(f, "\n  {}: {}", Vec::from_iter(key.chain(column)).join(", "), describe(conflict).1)?;
         for (name, value) in
             [("base:  ", &conflict.base), ("ours:  ", &conflict.destination), ("theirs:", &conflict.source)]
         {
             match value.as_deref() {
                 Some(value) => write!(f, "\n    {name} {}", quote_start(value, MAX_VALUE_CHARS))?,
+                None if conflict.kind == RowConflictKind::DeletedColumn => {}
                 None => write!(f, "\n    {name} (absent)")?,
             }
         }
@@ -52,14 +53,19 @@ impl RowConflictsView {
     }
 }
 
-/// Returns the name of a kind in JSON, and its words.
-fn describe(kind: RowConflictKind) -> (&'static str, &'static str) {
-    match kind {
+/// Returns the name of a conflict's kind in JSON, and its words.
+fn describe(conflict: &RowConflict) -> (&'static str, &'static str) {
+    match conflict.kind {
         RowConflictKind::Cell => ("cell", "both sides changed this cell"),
         RowConflictKind::DeletedRow => ("deleted_row", "one side deleted this row, and the other edited it"),
-        RowConflictKind::DeletedColumn => {
-            ("deleted_column", "one side deleted this column, and the other edited it")
-        }
+        RowConflictKind::DeletedColumn if conflict.source.is_none() => (
+            "deleted_column",
+            "theirs deleted or renamed this column, and ours changed it, first in this row",
+        ),
+        RowConflictKind::DeletedColumn => (
+            "deleted_column",
+            "ours deleted or renamed this column, and theirs changed it, first in this row",
+        ),
         RowConflictKind::RepeatedKey => ("repeated_key", "several rows have this key"),
     }
 }
@@ -91,7 +97,7 @@ impl Serialize for RowConflictsView {
         let conflicts = self.rows.conflicts.iter().map(|conflict| {
             let [ours, theirs] = self.list_choices(&conflict.key, conflict.column.as_deref());
             json!({
-                "kind": describe(conflict.kind).0,
+                "kind": describe(conflict).0,
                 "key": conflict.key,
                 "column": conflict.column,
                 "base": conflict.base,
@@ -137,6 +143,17 @@ mod tests {
     theirs: "a\nb"
     add --take-row 'ours:a.csv#row=7%1B#column=label' or --take-row 'theirs:a.csv#row=7%1B#column=label'"#;
         assert_eq!(view("7\u{1b}", "a\nb", 1).to_string(), expected);
+    }
+
+    #[test]
+    fn a_deleted_column_names_the_side_that_deleted_it() {
+        let mut deleted = view("7", "n", 1);
+        let conflict = &mut deleted.rows.conflicts[0];
+        (conflict.kind, conflict.key, conflict.destination) =
+            (RowConflictKind::DeletedColumn, Vec::new(), None);
+        let text = deleted.to_string();
+        let start = "\n  column label: ours deleted or renamed this column, and theirs changed it, first in this row\n    theirs: ";
+        assert!(text.starts_with(start) && !text.contains("absent"), "{text}");
     }
 
     #[test]

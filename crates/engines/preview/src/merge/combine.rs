@@ -11,6 +11,7 @@ use super::{BASE, DESTINATION, SIDES, SOURCE, VERSIONS, choose_changed, other};
 use crate::job::MergeJob;
 use crate::row_merge::{Contribution, MergeOutcome, RowConflictKind};
 use crate::rows::{Result, VerbatimRow};
+use crate::table::cell;
 use crate::value::Hasher;
 
 pub(super) struct Combiner<'a, 'job, 'out> {
@@ -189,7 +190,11 @@ impl<'a, 'job, 'out> Combiner<'a, 'job, 'out> {
                 && !kept.is_absent()
                 && kept.is_edit_of(&cells[BASE], &self.hasher)
             {
-                deletion.first_edit = Some(cells.map(|cell| cell.show()));
+                // The conflict has no key, because it is decided for all rows at once. So its values tell where they are.
+                let key = self.versions.all[DESTINATION].key.iter().zip(triple.label_key(self.versions));
+                let place = Vec::from_iter(key.map(|(name, value)| format!("{name}={value}"))).join(", ");
+                let locate = |value: String| cell(&format!("{place}, {}={value}", column.label));
+                deletion.first_edit = Some(cells.map(|written| written.show().map(locate)));
             }
         }
     }

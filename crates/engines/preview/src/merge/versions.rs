@@ -15,7 +15,7 @@ use crate::dialect::{self, CsvOptions};
 use crate::job::{Blob, Format, MergeJob};
 use crate::kind::Compression;
 use crate::rows::{FileEnd, Result, TextForm, VerbatimFile, VerbatimRow};
-use crate::text::MIXED;
+use crate::text::{ENCODING_OPTIONS, MIXED};
 use crate::value::Value;
 
 const ROLES: [&str; 3] = ["the base", "the destination", "the source"];
@@ -31,10 +31,11 @@ pub(super) struct Version<'a> {
     role: &'static str,
     /// It is `None` for a base that is missing or blank.
     file: Option<(&'a Blobs, &'a Blob)>,
-    key: &'a [String],
+    pub(super) key: &'a [String],
     /// It has all options, so that nothing is detected again.
     format: Format,
     pub(super) form: TextForm,
+    /// The doubts about its dialect, without their advice.
     pub(super) warnings: Vec<String>,
     /// The remaining fields are for CSV only.
     pub(super) delimiter: Option<u8>,
@@ -130,6 +131,11 @@ impl<'a> Versions<'a> {
         let sides = SIDES.map(|side| &self.all[side]);
         let delimiters = sides.map(|side| side.delimiter.map(dialect::name).unwrap_or_default());
         require_same("delimiter", delimiters.each_ref().map(String::as_str))?;
+        if sides.iter().any(|side| side.quoting)
+            && let Some(misquoted) = sides.iter().find(|side| !side.quoting)
+        {
+            misquoted.check_quotation_marks()?;
+        }
         require_same(
             "quotation marks",
             sides.map(|side| if side.quoting { "regular ones" } else { "misplaced ones" }),
@@ -250,9 +256,22 @@ impl Version<'_> {
         self.key.iter().enumerate().map(label).collect()
     }
 
+    /// Fails with the line of its first misplaced quotation mark.
+    fn check_quotation_marks(&self) -> Result<()> {
+        let Format::Csv(options) = &self.format else { return Ok(()) };
+        let strict = Format::Csv(CsvOptions { quoting: Some(true), ..options.clone() });
+        let Some(mut file) = self.open_as(&strict)? else { return Ok(()) };
+        let mut row = VerbatimRow::default();
+        while file.read(&mut row).map_err(|cause| self.blame(&cause))? {}
+        Ok(())
+    }
+
     fn open_as(&self, format: &Format) -> Result<Option<VerbatimFile>> {
         let file = self.file.map(|(blobs, blob)| VerbatimFile::open(blobs, blob, format));
-        file.transpose().map_err(|cause| self.blame(&cause))
+        // A merge has no option for the encoding.
+        file.transpose().map_err(|cause| {
+            self.blame(&cause.replace(&format!("give that {ENCODING_OPTIONS}"), "convert it first"))
+        })
     }
 
     fn detect(&mut self, mut format: Format) -> Result<()> {
@@ -264,7 +283,7 @@ impl Version<'_> {
         self.form = file.form();
         if let (Format::Csv(options), Some(dialect)) = (&mut format, file.dialect()) {
             (self.delimiter, self.quoting) = (Some(dialect.delimiter), dialect.quoting);
-            self.warnings.clone_from(&dialect.warnings);
+            self.warnings = dialect.warnings.iter().map(|warning| drop_advice(warning)).collect();
             options.delimiter = self.delimiter;
             options.quoting = Some(dialect.quoting);
             options.skip_lines = Some(dialect.skip_lines);
@@ -277,6 +296,16 @@ impl Version<'_> {
         }
         self.format = format;
         Ok(())
+    }
+}
+
+/// Returns a warning without a last sentence that names an option for reading, because a merge has none.
+fn drop_advice(warning: &str) -> String {
+    match warning.rsplit_once(". ") {
+        Some((doubt, advice)) if ["Set ", "Turn "].iter().any(|verb| advice.starts_with(verb)) => {
+            format!("{doubt}.")
+        }
+        _ => warning.to_owned(),
     }
 }
 

@@ -219,7 +219,9 @@ fn gzip(text: &str) -> Vec<u8> {
 #[test]
 fn a_doubt_about_the_dialect_is_told() {
     let text = "id,a\n1,\"x\n2,y\"\n";
-    assert_says(&merge("a.csv", [text; 3]).unwrap().0.notes, "spans lines that look like rows");
+    assert_says(&merge("a.csv", [text; 3]).unwrap().0.notes, "spans lines that look like rows. If that");
+    let titled = merge("a.csv", ["# May\n\nid,a\n1,x\n2,x\n"; 3]).unwrap().0.notes;
+    assert_says(&titled, "is not read as rows. If that misreads the file, check the merged rows");
 }
 
 const ANY_CSV: &str =

@@ -31,7 +31,7 @@ fn each_kind_is_named_with_its_cells_in_a_fixed_order() {
     assert_eq!(
         conflicts.iter().map(describe).collect::<Vec<_>>(),
         [
-            "DeletedColumn(Destination) [] b x - s",
+            "DeletedColumn(Destination) [] b id=2, b=x - id=2, b=s",
             "RepeatedKey [\"3\"] - 3,x,x 3,x\n3,d 3,x,",
             "ChangedCell [\"1\"] a x d s,",
             "DeletedRow(Destination) [\"2\"] - 2,x,x - 2,x,s",

@@ -17,7 +17,7 @@ fn sides_that_are_written_differently_are_refused() {
         (&b"id;a\n1;x\n"[..], "delimiter: the destination has commas, and the source has semicolons"),
         (b"id,a\r\n1,x\r\n", "line ends: the destination has LF, and the source has CRLF"),
         (b"\xef\xbb\xbfid,a\n1,x\n", "byte order mark"),
-        (b"id,a\n1,\"x\" y\n", "the source has misplaced ones"),
+        (b"id,a\n1,\"x\" y\n", "in the source, a quotation mark in line 2"),
         (b"id,a\n1,\xe9\n", "encoding: the destination has UTF-8, and the source has another one"),
         (&wide, "the source has UTF-16LE"),
         (&gzip(CLEAN), "compression"),
@@ -31,13 +31,23 @@ fn sides_that_are_written_differently_are_refused() {
 }
 
 #[test]
+fn an_unclosed_quotation_mark_is_named_by_its_line() {
+    let (clean, unclosed) = ("id,a,b\n1,x,x\n", "id,a,b\n1,x,x\n4,\"n,n\n");
+    assert_refused(merge("a.csv", [clean, clean, unclosed]), "in the source, a quotation mark in line 3");
+    assert_refused(
+        merge("a.csv", [clean, unclosed, clean]),
+        "in the destination, a quotation mark in line 3",
+    );
+}
+
+#[test]
 fn a_row_that_cannot_be_read_is_named() {
     for (text, reason) in [
         ("id,a\n1,x\n2,x,y\n", "line 3 has 3 cells, but the first row has 2"),
         ("id,a\n1,x\n\n2\n", "line 4 has 1 cell,"),
         ("id,a\n1,\"x,\"\n2,\"x\"y\n", "a quotation mark in line 3"),
         ("id,a\n1,\"x,\"\n2,\"x\n3,y\n", "a quotation mark in line 3"),
-        ("\0\0\0\0", "this is not text"),
+        ("\0\0\0\0", "this is not text in UTF-8; if it has another encoding, convert it first"),
         (&format!("id{}\n", ",a".repeat(10_000)), "line 1 has more than 10000 cells"),
     ] {
         assert_refused(merge("a.csv", [CLEAN, CLEAN, text]), &format!("in the source, {reason}"));
