@@ -73,7 +73,8 @@ impl Client {
     }
 
     /// Like [`Client::get_file`], but keeps what an earlier download of the same data has left in `file`. After a success, the file
-    /// has exactly the object's bytes. After an error, it is deleted unless a later run can go on with it.
+    /// has exactly the object's bytes. After an error, it is deleted unless a later run can go on with it. Returns the number of bytes
+    /// that were kept.
     ///
     /// # Errors
     /// Those of [`Client::get`].
@@ -84,7 +85,7 @@ impl Client {
         download: Download,
         file: &ResumableFile,
         progress: Option<Progress>,
-    ) -> Result<(), TransferError> {
+    ) -> Result<u64, TransferError> {
         let (at, written) = ((repository, reference), file.as_file());
         let is_large = download.object.entry.size >= ResumableFile::MIN_BYTES;
         let ended = if is_large {
@@ -93,7 +94,7 @@ impl Client {
             let length = written.metadata().map(|found| found.len());
             let emptied = length.and_then(|length| if length > 0 { written.set_len(0) } else { Ok(()) });
             emptied.map_err(|error| unwritable(&download.object, error))?;
-            self.get_file(repository, reference, download, written, progress).await
+            self.get_file(repository, reference, download, written, progress).await.map(|()| 0)
         };
         if ended.as_ref().is_err_and(|error| !(is_large && is_passing(error))) {
             file.discard();
@@ -108,15 +109,16 @@ impl Client {
         file: &File,
         progress: Option<Progress>,
         sizes: DownloadSizes,
-    ) -> Result<(), TransferError> {
+    ) -> Result<u64, TransferError> {
         let object = download.object.clone();
         refuse_erased(&object)?;
         let file = Arc::new(file.try_clone().map_err(|error| unwritable(&object, error))?);
         let may_have_record = file.metadata().is_ok_and(|found| found.len() > object.entry.size);
         if may_have_record
-            && Box::pin(self.complete(at, download.clone(), &file, progress.clone(), sizes)).await?
+            && let Some(kept) =
+                Box::pin(self.complete(at, download.clone(), &file, progress.clone(), sizes)).await?
         {
-            return Ok(());
+            return Ok(kept);
         }
         let first = match download.url.contains(CACHED_DOWNLOAD) {
             true => None,
@@ -128,10 +130,10 @@ impl Client {
         let record = run_on_disk(&object, move || record.reset().map(|()| record)).await?;
         let writer = FileWriter::new(file, Some(record.clone()));
         Box::pin(self.fill_file(at, download, first, writer, progress, sizes.smallest_range)).await?;
-        run_on_disk(&object, move || record.remove()).await
+        run_on_disk(&object, move || record.remove()).await.map(|()| 0)
     }
 
-    /// Fetches the blocks that `file` lacks, and returns whether it then has the object's data.
+    /// Fetches the blocks that `file` lacks. If it then has the object's data, returns the number of bytes that it had before.
     async fn complete(
         &self,
         at: (&RepositoryName, &RefExpression),
@@ -139,7 +141,7 @@ impl Client {
         file: &Arc<File>,
         progress: Option<Progress>,
         sizes: DownloadSizes,
-    ) -> Result<bool, TransferError> {
+    ) -> Result<Option<u64>, TransferError> {
         let object = download.object.clone();
         if download.url.contains(CACHED_DOWNLOAD) {
             download = self.avoiding_cache().renewed(at.0, at.1, object.clone()).await?;
@@ -149,14 +151,15 @@ impl Client {
         let (found, crc) = (found_in(&whole, &object.entry), stored_crc(whole.headers()));
         drop(whole);
         if found.etag.is_empty() {
-            return Ok(false);
+            return Ok(None);
         }
         let record = BlockRecord::new(file, &object.entry, &found.etag, sizes.block);
         let longest = sizes.smallest_range.max(found.size / (EXTRA_CONNECTIONS as u64 + 1));
         let searched = record.clone();
         let Some(missing) = run_on_disk(&object, move || searched.find_missing(longest)).await? else {
-            return Ok(false);
+            return Ok(None);
         };
+        let kept = object.entry.size - missing.iter().map(|range| range.end - range.start).sum::<u64>();
         let writer = FileWriter::new(Arc::clone(file), Some(record.clone()));
         Box::pin(Assembly::new(self, at, download, found.clone(), writer, progress).fill_gaps(missing))
             .await?;
@@ -165,8 +168,8 @@ impl Client {
             run_on_disk(&object, move || compute_checksums(&read, &entry, &observed, crc)).await?;
         let verdict = judge_received(&object.entry, &found, crc.as_ref(), md5.as_deref());
         match self.accept_received(at, &object, found, verdict, md5.as_deref()).await {
-            Ok(()) => run_on_disk(&object, move || record.remove()).await.map(|()| true),
-            Err(error) if error.code() == Code::Corrupt => Ok(false),
+            Ok(()) => run_on_disk(&object, move || record.remove()).await.map(|()| Some(kept)),
+            Err(error) if error.code() == Code::Corrupt => Ok(None),
             Err(error) => Err(error.into()),
         }
     }

@@ -155,6 +155,7 @@ impl Get {
         let fetched = fetch_one(&fetching, &target, name, download).await;
         let size = fetched.map_err(|error| error.into_failure(&what))?;
         session.console.bar.finish_and_clear();
+        fetching.meter.note_resumed(session.console);
         target.report_held(|_| false, session.console);
         session.console.report(&Outcome::Done { path, size }).await?;
         Ok(Exit::Done)

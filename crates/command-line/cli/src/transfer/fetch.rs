@@ -88,6 +88,7 @@ pub(crate) async fn fetch_all(
     let outcomes = planned.map(|planned| async move { settle(fetching, limit, target, planned?).await });
     let mut outcomes = pin!(outcomes.buffer_unordered(limit.most_files()));
     while let Some(outcome) = next_after_flush(&mut outcomes, console).await? {
+        fetching.meter.note_resumed(console);
         tally.take_buffered(outcome?, console).await?;
     }
     Ok(found.load(Ordering::Relaxed))
@@ -168,7 +169,8 @@ pub(crate) async fn fetch_partial(
     if download.object.entry.size >= ResumableFile::MIN_BYTES
         && let Some(file) = target.open_resumable(name.clone(), now).await?
     {
-        Box::pin(client.resume(repository, reference, download, &file, progress)).await?;
+        let kept = Box::pin(client.resume(repository, reference, download, &file, progress)).await?;
+        meter.count_resumed(kept);
         return target.adopt(name, file).await;
     }
     let partial = target.begin(name, data, random).await?;

@@ -25,6 +25,8 @@ pub(crate) struct Meter {
     bar: ProgressBar,
     /// Bytes that were read to find out whether to transfer them.
     compared: Arc<AtomicU64>,
+    /// Bytes that downloads have kept from earlier runs, and that the user has not been told of.
+    resumed: Arc<AtomicU64>,
     total: Arc<Mutex<Total>>,
 }
 
@@ -57,7 +59,12 @@ impl Meter {
 
     /// Returns a meter that draws nothing.
     pub(crate) fn hidden() -> Self {
-        Self { bar: ProgressBar::hidden(), compared: Arc::default(), total: Arc::default() }
+        Self {
+            bar: ProgressBar::hidden(),
+            compared: Arc::default(),
+            resumed: Arc::default(),
+            total: Arc::default(),
+        }
     }
 
     /// Starts to draw for the selected files of `folder`. The transfer does not wait while they are counted.
@@ -112,6 +119,19 @@ impl Meter {
     pub(crate) fn compared(&self, bytes: u64) {
         let all = self.compared.fetch_add(bytes, Ordering::Relaxed) + bytes;
         self.bar.set_message(format!("compared {}", Size(all)));
+    }
+
+    /// Counts the bytes that a download has kept from an earlier run.
+    pub(crate) fn count_resumed(&self, bytes: u64) {
+        self.resumed.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    /// Tells the user of the bytes that were counted so since the last call.
+    pub(crate) fn note_resumed(&self, console: &mut Console) {
+        let bytes = self.resumed.swap(0, Ordering::Relaxed);
+        if bytes > 0 {
+            console.note(format_args!("resumed an interrupted download, which already had {}", Size(bytes)));
+        }
     }
 
     /// Removes the bar.

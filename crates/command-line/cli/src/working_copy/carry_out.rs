@@ -133,6 +133,7 @@ impl<'a> PlanExecutor<'a> {
         });
         let mut fetched = fetched.buffer_unordered(self.limit.most_files());
         while let Some((path, fetched)) = next_after_flush(&mut fetched, console).await?.transpose()? {
+            meter.note_resumed(console);
             if let Ok(WrittenFile { stamp, .. }) = &fetched {
                 record(Done::Fetched(path.clone(), *stamp));
             }

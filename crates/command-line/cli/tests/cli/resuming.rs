@@ -38,10 +38,12 @@ async fn interrupt(lake: &Lake, words: &[&str], folder: &Path) {
     assert_eq!(lake.take_ranges(), [""]);
 }
 
-async fn finish(lake: &Lake, words: &[&str], folder: &Path, data: &str) {
+/// Returns whether the command says that it has kept the first half.
+async fn finish(lake: &Lake, words: &[&str], folder: &Path, data: &str) -> bool {
     let finished = ran(lake, words).await;
     assert_eq!(finished.exit, Exit::Done, "{finished:?}");
     assert!(fs::read(folder.join("large")).unwrap() == data.as_bytes());
+    finished.stderr.contains("resumed an interrupted download, which already had 4.0 MiB")
 }
 
 #[tokio::test]
@@ -56,7 +58,7 @@ async fn get_and_clone_fetch_only_the_rest() {
         let target = tempfile::tempdir().unwrap();
         let (words, folder) = ([command, source, target.path().to_str().unwrap()], target.path().join(below));
         interrupt(&lake, &words, &folder).await;
-        finish(&lake, &words, &folder, &data).await;
+        assert!(finish(&lake, &words, &folder, &data).await, "{words:?}");
         assert_eq!(lake.take_ranges(), ["", SECOND_HALF], "{words:?}");
         assert!(!locate_unfinished(&folder).exists());
     }
@@ -71,7 +73,7 @@ async fn a_download_that_only_an_md5_verifies_goes_on_unless_its_object_has_chan
         let words = ["get", "braid://lake/main/d/", target.path().to_str().unwrap()];
         interrupt(&lake, &words, target.path()).await;
         let lake = if *data == old { lake } else { lake.with(&[("d/large", data)]) };
-        finish(&lake, &words, target.path(), data).await;
+        assert_eq!(finish(&lake, &words, target.path(), data).await, *data == old);
         assert_eq!(lake.take_ranges(), ranges);
         assert_eq!(fs::read_dir(target.path()).unwrap().count(), 1);
     }
