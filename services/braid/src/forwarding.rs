@@ -23,7 +23,8 @@ pub struct ForwardingConfig {
     #[arg(long, value_name = "ADDR", env = "BRAID_FORWARD_LISTEN")]
     pub forward_listen: Option<SocketAddr>,
 
-    /// Address by which they reach that port [default: --forward-listen, or for 0.0.0.0 the IP address from which the key-value store is reached]
+    /// Address at which other nodes and gateways reach --forward-listen, if it differs [default: --forward-listen, with 0.0.0.0
+    /// replaced by the IP address that this process uses to reach the key-value store]
     #[arg(long, value_name = "HOST:PORT", env = "BRAID_FORWARD_ADVERTISE", requires = "forward_listen", value_parser = address)]
     pub forward_advertise: Option<String>,
 }

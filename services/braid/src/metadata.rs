@@ -40,7 +40,7 @@ pub struct MetadataNode {
     #[command(flatten)]
     s3: S3Options,
 
-    /// URL at which clients reach the gateways, without a path. With --no-presign, the URLs for data begin with it
+    /// URL, without a path, at which clients reach the gateways. With --no-presign, clients upload and download data through it
     #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url_without_path)]
     public_url: Option<String>,
 

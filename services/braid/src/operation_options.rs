@@ -32,7 +32,8 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "DURATION", env = "BRAID_SLOW_REQUEST", default_value = "5s", value_parser = parse_threshold)]
     slow_request: SlowThreshold,
 
-    /// Longest time of one hook, whatever its own timeout is; the hooks that a request waits for also end with it, after 15m
+    /// Longest time that one hook may run, even if its own timeout is longer. The hooks that a request waits for have at most 15
+    /// minutes together
     #[arg(long, value_name = "DURATION", env = "BRAID_HOOK_TIMEOUT", default_value = "10m", value_parser = hook_time)]
     hook_timeout: Duration,
 
@@ -40,7 +41,8 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "SIZE", env = "BRAID_HOOK_MEMORY", default_value = "256MiB", value_parser = hook_memory)]
     hook_memory: usize,
 
-    /// Number of Lua scripts that this process runs at once; a quarter more for users who have none running
+    /// Number of Lua scripts that this process runs at once. When all are busy, it runs up to a quarter more for users who have no
+    /// script running
     #[arg(long, value_name = "N", env = "BRAID_HOOK_PROCESSES", default_value = "32")]
     hook_processes: NonZeroU16,
 
@@ -60,7 +62,8 @@ pub(crate) struct OperationOptions {
     #[arg(long, env = "BRAID_BACKUP_FULL", value_parser = switch)]
     backup_full: bool,
 
-    /// Write incremental backups even though the installation was upgraded from 0.4 or earlier; a copy of one needs `_parts/` too
+    /// Turn on incremental backups in an installation that was upgraded from 0.4 or earlier; newer ones have them by default. To
+    /// copy such a backup, also copy the folder `_parts/`
     #[arg(long, env = "BRAID_BACKUP_INCREMENTAL", value_parser = switch)]
     backup_incremental: bool,
 

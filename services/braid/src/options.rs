@@ -57,8 +57,8 @@ impl Listen {
 /// Options of the gateway.
 #[derive(Debug, Args)]
 pub(crate) struct GatewayOptions {
-    /// URL at which clients reach the HTTP port through a proxy or a forwarded port, without a path. Presigned URLs of the
-    /// data folder begin with it, and so do redirects and Iceberg's S3 endpoint for clients of that proxy
+    /// URL, without a path, at which clients reach the HTTP port through a proxy or a forwarded port. Braid uses it in presigned
+    /// URLs of the data folder. Clients of that proxy also get it in redirects, and as Iceberg's S3 endpoint
     #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url_without_path)]
     pub(crate) public_url: Option<String>,
 
@@ -111,8 +111,9 @@ impl MasterKeyOptions {
 /// Options of a key-value store that several servers share.
 #[derive(Debug, Args)]
 pub(crate) struct ClusterOptions {
-    /// How long the key-value store keeps old versions, in hours or such as 7d. In TiKV it applies to the whole cluster, and 'off' leaves
-    /// them to another garbage collector; TiDB's is noticed without it [default: 24 in TiKV, 20 minutes in PostgreSQL]
+    /// How long the key-value store keeps old versions of its records: a number of hours, or a duration such as 7d. In TiKV, this
+    /// applies to the whole cluster. Use 'off' if another program deletes old versions there; Braid detects TiDB by itself
+    /// [default: 24 in TiKV, 20 minutes in PostgreSQL]
     #[arg(long, value_name = "HOURS|off", env = "BRAID_MVCC_RETENTION", value_parser = retention)]
     mvcc_retention: Option<Retention>,
 }

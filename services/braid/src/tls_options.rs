@@ -47,7 +47,7 @@ pub(crate) struct HttpOptions {
     #[command(flatten)]
     tls: HttpTls,
 
-    /// Address of a port of their own for /metrics and /readyz, which the HTTP port then does not serve
+    /// Serve /metrics and /readyz at this address, and no longer on the HTTP port
     #[arg(long, value_name = "ADDR", env = "BRAID_MONITORING")]
     monitoring: Option<SocketAddr>,
 }

@@ -18,7 +18,9 @@ pub(crate) async fn confirm(session: &mut Session<'_>, yes: bool, what: impl Dis
     }
     let what = what.to_string();
     if !session.may_ask {
-        return Err(Failure::Usage(format!("use --yes to {what} without a confirmation prompt")));
+        return Err(Failure::Usage(format!(
+            "there is no terminal to ask for a confirmation: use --yes to {what}"
+        )));
     }
     session.console.ask(&format_args!("{}? [y/N] ", Plain(&capitalised(&what))));
     let mut answer = String::new();

@@ -82,7 +82,7 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
         /// An existing branch
         branch: NamedBranch,
     },
-    /// Protect branches: they can then be changed only by merges, reverts and cherry-picks
+    /// Protect branches: they can then be changed only by merges, reverts, rollbacks and cherry-picks
     Protect(super::repo_protect::Protect),
     /// Show which branches are protected
     #[command(after_help = "Example:

@@ -40,7 +40,10 @@ async fn protecting(reads: &[&str], writes: impl IntoIterator<Item = Reply>) -> 
 async fn a_script_removes_no_rule_without_yes() {
     let lake = protecting(&["main"], []).await;
     let refused = ran(&lake, &REPLACE).await;
-    assert!(refused.stderr.contains("use --yes to remove main from the protected branches"), "{refused:?}");
+    assert!(
+        refused.stderr.contains("confirmation: use --yes to remove main from the protected branches"),
+        "{refused:?}"
+    );
     assert_eq!((refused.exit, written(&lake).len()), (Exit::Usage, 0));
 }
 
