@@ -24,6 +24,7 @@ use crate::target_store::{Erasable, Purpose, TargetStore};
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
     braid backup restore s3://bucket/braid/_backups --latest --kv tikv://pd1:2379 --master-key-file master.key\n  \
+    braid backup restore s3://bucket/braid/_backups --latest --kv 'postgres://braid@db/lake?password-file=db.password' --master-key-file master.key\n  \
     braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --master-key-file master.key\n  \
     braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --repository sales\n\n\
     If a restore fails or is interrupted, run it again, with the same backup or another.\n\n\
