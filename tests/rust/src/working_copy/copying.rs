@@ -66,7 +66,7 @@ async fn what_a_failed_commit_staged_is_undone_by_one_call() {
     let user = User::with(&[("changed", "1"), ("deleted", "1")]).await;
     let folder = user.cloned("folder").await;
     let before = listing(&user.client, "main@").await;
-    user.folder("folder", "changed=2 new/a=1 new/b=1 kept=1");
+    user.folder("folder", "changed=2 new/a=3 new/b=4 kept=5");
     fs::remove_file(folder.join("deleted")).unwrap();
     user.run(&["commit", "-m", &"x".repeat(100_000), folder.to_str().unwrap()]).await.refused("message");
     fs::remove_dir_all(folder.join("new")).unwrap();

@@ -124,7 +124,7 @@ async fn a_link_file_that_comes_without_its_data_hides_no_conflict() {
     user.publish(&[("a", "2")]).await;
     fs::copy(user.cloned("later").await.join(LINK_FILE), folder.join(LINK_FILE)).unwrap();
     fs::write(folder.join("a"), "mine").unwrap();
-    user.commit(&folder).await.refused("conflict");
+    user.commit(&folder).await.refused("1 path changed here and on");
     assert_eq!(read(&user.client, "main", "a").await, "2");
     user.run(&["pull", "--keep", folder.to_str().unwrap()]).await.done();
     user.commit(&folder).await.done();

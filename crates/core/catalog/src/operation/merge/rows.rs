@@ -159,6 +159,7 @@ impl Merger<'_> {
             let keyed = self.find_keyed_files(files, decisions, trees, rules, &mut rows).await?;
             rows.has_keyed_files = !keyed.is_empty();
             let allowed = rows.drop_forbidden(files, keyed, landing)?;
+            rows.fails_anyway |= rules.strategy == Strategy::Refuse && !rows.unmerged.is_empty();
             let planner = FilePlanner {
                 merger: self,
                 files,
