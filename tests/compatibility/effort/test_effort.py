@@ -17,7 +17,9 @@ import pytest
 from harness import Cluster, program
 from harness.with_servers import start_lakefs, start_up
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/version-a-folder.md"
+DOCS = Path(__file__).resolve().parents[3] / "docs"
+GUIDE = DOCS / "guides/version-a-folder.md"
+COMPARISON = DOCS / "start/why-braid.md"
 EDIT = "perl -pi -e s/dog/cat/ labels.csv && rm images/5.jpg"
 EDITED = ["labels.csv", "images/5.jpg"]
 
@@ -26,7 +28,7 @@ Variables = dict[str, str]
 
 @dataclass(frozen=True)
 class Job:
-    # Its name in the guide's table.
+    # Its name in the table of the comparison.
     name: str
     prepare: Callable[[Cluster], Variables]
     before_edit: list[str]
@@ -180,7 +182,7 @@ def test_the_job_takes_what_the_guide_says(job: Job, cluster: Cluster, notes: li
     assert all(path in changes and path in review for path in EDITED), f"{changes}\n{review}"
     assert data(folder.with_name("merged")) == edited != data(GUIDE.parent / "photos")
     notes.append(job.row())
-    assert job.row() in GUIDE.read_text()
+    assert job.row() in COMPARISON.read_text()
 
 
 def test_the_guide_has_the_commands_that_are_counted() -> None:
