@@ -6,6 +6,7 @@ from docutils import nodes
 from sphinx.application import Sphinx
 from sphinx.util import logging
 
+INTERNALS = "docs/internals/README"
 FORMATS = "docs/internals/formats/README"
 LISTED_PAGE = re.compile(r"^[*|] \[(.+?)\]\((.+?)\.md\)", re.MULTILINE)
 
@@ -39,6 +40,9 @@ def add_navigation(_app: Sphinx, page: str, source: list[str]) -> None:
     if page == root_doc:
         sections = source[0].split("\n## ")[1:]
         source[0] += "".join(toctree(section, caption=section.splitlines()[0]) for section in sections)
+    elif page == INTERNALS:
+        # As an orphan, it keeps the pages that it lists out of the users' sidebar.
+        source[0] = "---\norphan: true\n---\n" + source[0] + toctree(source[0])
     elif page == FORMATS:
         source[0] += toctree(source[0])
     elif page in {"README", "tests/README"}:

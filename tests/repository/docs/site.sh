@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the manual into target/site. Fails on a broken link or anchor, and on a page that docs/README.md does not list.
+# Builds the manual into target/site. Fails on a broken link or anchor, and on a page that neither docs/README.md nor
+# docs/internals/README.md lists.
 # Also fails if the unreleased section of the changelog lacks a heading.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
