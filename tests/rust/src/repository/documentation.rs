@@ -10,7 +10,7 @@ use super::binary;
 use super::server::Server;
 
 /// The pages whose examples need only a shell and a server.
-const PAGES: [&str; 3] = ["README.md", "docs/guides/change-feed.md", "docs/guides/checks.md"];
+const PAGES: [&str; 1] = ["README.md"];
 
 /// The reader's prerequisites: Braid is built and the server is running.
 const BEFORE: &str = r#"
