@@ -1,4 +1,4 @@
-# The storage class that deploy/tikv and docs/operations/kubernetes.md name. EKS has no default class. Needs the add-on aws-ebs-csi-driver.
+# The storage class that deploy/tikv and docs/operations/tikv.md name. EKS has no default class. Needs the add-on aws-ebs-csi-driver.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: gp3}

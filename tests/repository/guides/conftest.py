@@ -2,7 +2,7 @@ from page import marked_pages
 
 
 def pytest_addoption(parser):
-    parser.addoption("--all", action="store_true", help="also run the pages that need Spark, deltalake, Go or lakeFS")
+    parser.addoption("--all", action="store_true", help="also run the pages that are marked `tested with NAME`")
     parser.addoption("--update", action="store_true", help="write the real output into the pages")
 
 

@@ -6,6 +6,7 @@ import re
 COMMIT = r"\b([0-9a-f]{12})(?:[0-9a-f]{52})?\b"
 VARYING = {
     "uuid": r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b",
+    "backup": r"\b\d{8}T\d{6}Z-[0-9a-f]{4}\b",
     "generation": r"(?<=generation:) +\d+",
     "repository": r"(?<=\bid:) +[0-9a-f]{32}\b",
     "erasure": r"(?:(?<=erasure )|(?<=receipt ))[0-9a-f]{32}\b",

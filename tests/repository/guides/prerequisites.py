@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+from pathlib import Path
 
 from harness import program
 from harness.postgres import Postgres, postgres_program
@@ -37,6 +38,25 @@ def provide_lakefs(terminal: Terminal) -> None:
     terminal.variables |= {f"LAKEFS_{name.upper().replace('.', '_')}": value for name, value in settings.items()}
 
 
+def provide_postgres(terminal: Terminal) -> None:
+    """Provides a node on PostgreSQL with a commit and a backup, its master key, and an empty schema in `KV`."""
+    cluster = terminal.cluster
+    database = cluster.postgres()
+    cluster.s3()
+    key, node = cluster.create_key(), cluster.node()
+    (cluster.folder / "monday.csv").write_text("north,12\n")
+    cluster.command(node, key, "repo", "create", "sales")
+    cluster.command(node, key, "put", "monday.csv", "braid://sales/main/")
+    cluster.command(node, key, "commit", "braid://sales/main", "-m", "Monday")
+    cluster.command(node, key, "backup")
+    Path(terminal.variables["PWD"], "master.key").write_text(cluster.variables["BRAID_MASTER_KEY"])
+    terminal.variables |= key.variables() | {
+        "BRAID_ENDPOINT": node.endpoint,
+        "BRAID_S3_ENDPOINT": cluster.variables["BRAID_S3_ENDPOINT"],
+        "KV": database.url_with(schema="restored"),
+    }
+
+
 def provide_spark(terminal: Terminal) -> None:
     terminal.variables |= {
         "PATH": f"{os.environ['SPARK_VENV']}/bin:{terminal.variables['PATH']}",
@@ -46,4 +66,10 @@ def provide_spark(terminal: Terminal) -> None:
     }
 
 
-PROVIDERS = {"deltalake": provide_deltalake, "go": provide_go, "lakefs": provide_lakefs, "spark": provide_spark}
+PROVIDERS = {
+    "deltalake": provide_deltalake,
+    "go": provide_go,
+    "lakefs": provide_lakefs,
+    "postgres": provide_postgres,
+    "spark": provide_spark,
+}

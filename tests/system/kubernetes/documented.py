@@ -1,4 +1,4 @@
-"""The cluster steps of docs/operations/kubernetes.md fit deploy/. Run by chart.sh; needs Helm and PyYAML."""
+"""The manual's steps for Kubernetes, EKS and TiKV fit deploy/. Run by chart.sh; needs Helm and PyYAML."""
 
 import pathlib
 import re
@@ -9,9 +9,16 @@ import unittest
 
 import yaml
 
-PAGE = pathlib.Path("docs/operations/kubernetes.md").read_text()
-SECTIONS = dict(section.split("\n", 1) for section in PAGE.split("\n## ")[1:])
-STEPS, EKS, TIKV = SECTIONS["A cluster"], SECTIONS["On Amazon EKS"], SECTIONS["On TiKV"]
+
+def read_section(page, heading):
+    return pathlib.Path("docs", page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+
+
+STEPS = read_section("operations/kubernetes.md", "Install")
+CLIENTS = read_section("operations/kubernetes.md", "Connecting clients")
+EKS = read_section("operations/eks.md", "Create the bucket and the roles")
+EKS += read_section("operations/eks.md", "Volumes")
+TIKV = read_section("operations/tikv.md", "On Kubernetes")
 # The operator's own commands name no file of this repository.
 COMMANDS = re.findall(r"^ *((?:kubectl|helm) [^$\n]*)$", STEPS + EKS + TIKV, re.MULTILINE)
 NAMESPACE = re.search(r"kubectl create namespace (\S+)", STEPS)[1]
@@ -98,8 +105,10 @@ class Documented(unittest.TestCase):
         self.assertIn(host, self.certificates()[f"{RELEASE}-tls"]["dnsNames"])
 
     def test_each_way_in_publishes_grpc_and_is_admitted(self):
-        examples = read_examples(SECTIONS["Connecting clients"])[1:]
-        for example, kind in zip(examples, ["Ingress", "GRPCRoute", "Certificate"], strict=True):
+        examples = read_examples(CLIENTS)[1:]
+        for heading in "An Application Load Balancer", "A Network Load Balancer":
+            examples += read_examples(read_section("operations/eks.md", heading))
+        for example, kind in zip(examples, ["GRPCRoute", "Ingress", "Certificate"], strict=True):
             chart = {(each["kind"], each["metadata"]["name"]): each.get("spec") for each in rendered(example)}
             self.assertIn("grpc.lake.example", yaml.dump([spec for key, spec in chart.items() if key[0] == kind]))
             (balancer,) = example["networkPolicy"]["loadBalancers"]
@@ -120,15 +129,19 @@ class Documented(unittest.TestCase):
         self.assertEqual(list(found("replicas", self.on_postgres)), [2])
 
     def test_the_driver_is_admitted_to_the_nodes_and_to_cached_data(self):
-        example = read_examples(SECTIONS["Connecting clients"])[0]
+        example = read_examples(CLIENTS)[0]
         driver = example["networkPolicy"]["clients"][-1]
         chart = rendered(example | {"worker": {"replicas": 1, "cache": {"dataPercent": 50}}})
         rules = [rule for rules in found("ingress", chart) for rule in rules or [] if driver in rule["from"]]
         self.assertEqual(set(found("port", rules)), {8000, 8001, 8004})
 
     def test_the_values_for_a_team_are_accepted(self):
-        chart = rendered(read_examples(SECTIONS["Fitting into your cluster"])[0])
+        chart = rendered(read_examples(read_section("reference/helm-chart.md", "Fitting into your cluster"))[0])
         self.assertEqual({each["metadata"]["labels"]["team"] for each in chart}, {"data"})
+
+    def test_the_values_for_monitoring_make_a_monitor_and_alerts(self):
+        chart = rendered(read_examples(read_section("operations/kubernetes.md", "Monitor it"))[0])
+        self.assertLessEqual({"PodMonitor", "PrometheusRule"}, {each["kind"] for each in chart})
 
     def test_the_module_has_the_variables_of_the_steps(self):
         named = {*re.findall(r"-var (\w+)=", EKS), *re.findall(r"^\| `(\w+)", EKS, re.MULTILINE)}

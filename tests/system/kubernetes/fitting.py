@@ -210,7 +210,7 @@ class Dependency(unittest.TestCase):
                     self.assertEqual(container["image"], "mirror.example/hub/team/braid:1")
 
     def test_the_documented_parent_renders(self):
-        section = pathlib.Path("docs/operations/kubernetes.md").read_text().split("### As a dependency")[1]
+        section = pathlib.Path("docs/reference/helm-chart.md").read_text().split("### As a dependency")[1]
         chart, values = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", section, re.DOTALL)[:2])
         objects = render_parent(values, aliases=[each["alias"] for each in chart["dependencies"]])
         self.assertIn(("Service", "app-lake"), objects)

@@ -14,7 +14,7 @@ from harness import Postgres, wait_until
 from harness.postgres import hand_over, postgres_program
 from lake import URI, Lake
 
-MANUAL = Path(__file__).parents[3] / "docs/operations/postgresql.md"
+MANUAL = Path(__file__).parents[3] / "docs/operations/postgresql-recovery.md"
 WAITING_COMMITS = "from pg_stat_activity where wait_event = 'SyncRep'"
 RESTART = "starting again"
 
