@@ -1,4 +1,4 @@
-# -- [Which pods run](../../docs/operations/kubernetes.md#what-runs). `compact`: two that are each node and gateway. `cluster`: separate nodes, gateways, workers and coordinators. `single`: one that keeps everything on one volume, to try Braid. By default a release keeps its mode, and a new one is `compact` on PostgreSQL and `cluster` on TiKV. On PostgreSQL, `helm template` and Argo CD need the value
+# -- [Which pods run](../../docs/reference/helm-chart.md#what-runs). `compact`: two that are each node and gateway. `cluster`: separate nodes, gateways, workers and coordinators. `single`: one that keeps everything on one volume, to try Braid. By default a release keeps its mode, and a new one is `compact` on PostgreSQL and `cluster` on TiKV. On PostgreSQL, `helm template` and Argo CD need the value
 mode: ""
 
 image:
@@ -94,7 +94,7 @@ storage:
 tls:
   # -- Whether gRPC is encrypted. Clients send access keys by TLS only, or to their own machine: turn it off only if something in front of the nodes does it
   enabled: true
-  # -- Also encrypt the HTTP and monitoring ports, and the workers' port for data. The certificate must [name them](../../docs/operations/kubernetes.md#tls)
+  # -- Also encrypt the HTTP and monitoring ports, and the workers' port for data. The certificate must [name them](../../docs/reference/helm-chart.md#tls)
   allPorts: false
   # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` if clients do not know the CA, or for the PodMonitor with `tls.allPorts`
   secretName: ""
@@ -129,7 +129,7 @@ auth:
     # -- Give nodes and gateways `token` and `ca.crt` in `/etc/braid/kubernetes`, for Kubernetes' own issuer
     serviceAccountToken: false
 
-# -- Begin a [new installation](../../docs/operations/deployment.md#the-first-start) in an empty key-value store, although `storage.uri` holds another or the release has used another store. Remove it afterwards
+# -- Begin a [new installation](../../docs/reference/servers.md#the-first-start) in an empty key-value store, although `storage.uri` holds another or the release has used another store. Remove it afterwards
 newInstallation: false
 
 backup:
@@ -143,7 +143,7 @@ backup:
   storage: ""
 
 restore:
-  # -- Stop the servers and [restore this backup](../../docs/operations/kubernetes.md#restoring-a-backup) in a job: `s3://BUCKET/PREFIX/NAME`. Remove it afterwards to start them
+  # -- Stop the servers and [restore this backup](../../docs/operations/disaster-recovery.md#on-kubernetes) in a job: `s3://BUCKET/PREFIX/NAME`. Remove it afterwards to start them
   backup: ""
   # -- `restore.backup` is a folder of backups, of which the newest finished one is restored
   latest: false
@@ -166,11 +166,11 @@ overload:
   # -- Requests a second for each repository, to each node or gateway; 0 for no limit
   repositoryRate: 0
 
-# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/reference/configuration.md lists them. `mode: single` takes [only some](../../docs/operations/kubernetes.md#one-pod)
+# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/reference/configuration.md lists them. `mode: single` takes [only some](../../docs/reference/helm-chart.md#one-pod)
 settings: {}
 
 hooks:
-  # -- Secret with the [variables of hooks](../../docs/operations/kubernetes.md#hooks-variables-and-files). Its key `TOKEN` becomes `LAKEFSACTION_TOKEN`
+  # -- Secret with the [variables of hooks](../../docs/reference/helm-chart.md#hooks-variables-and-files). Its key `TOKEN` becomes `LAKEFSACTION_TOKEN`
   secretName: ""
 
 # -- More variables for Braid's containers in all pods, as `env` of a container. They can have any name and come from secrets
@@ -452,7 +452,7 @@ jobs:
   extraInitContainers: []
 
 routes:
-  # -- Gateways of [Gateway API](../../docs/operations/kubernetes.md#gateway-api) that the routes attach to, as `parentRefs` of a route
+  # -- Gateways of [Gateway API](../../docs/operations/kubernetes.md#clients-outside-the-cluster) that the routes attach to, as `parentRefs` of a route
   parentRefs: []
   # -- ConfigMap with `ca.crt`, the CA of the pods' certificate. Required if a route leads to an encrypted port
   caConfigMapName: ""
