@@ -92,7 +92,7 @@ class Change:
 
 @dataclass(frozen=True)
 class Event:
-    """An event of docs/guides/change-feed.md. Fields that its kind lacks are empty."""
+    """An event of docs/reference/change-feed.md. Fields that its kind lacks are empty."""
 
     kind: str
     ref: str
