@@ -1,19 +1,15 @@
 #!/usr/bin/env python3
 """Writes docs/reference/commands.md from the help of the binary in BRAID, which is built if that is unset."""
 
-import argparse
-import difflib
-import os
 import re
 import subprocess
-import sys
 import tempfile
 import textwrap
 from collections import Counter
 from collections.abc import Iterator
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+from pages import ROOT, find_binary, write_or_check
+
 PAGE = ROOT / "docs/reference/commands.md"
 WIDTH = 88
 SERVERS = ["braid up", "braid metadata", "braid gateway", "braid worker"]
@@ -114,18 +110,5 @@ def render(binary: str) -> str:
     return INTRODUCTION + "".join(sections) + "\n## Shared options\n\n" + block("Options:\n" + "".join(shared.values()))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is stale")
-    arguments = parser.parse_args()
-    binary = os.environ.get("BRAID") or subprocess.check_output([ROOT / "tools/binary", "braid"], text=True).strip()
-    page = render(os.path.abspath(binary))
-    if not arguments.check:
-        PAGE.write_text(page, encoding="utf-8")
-    elif page != (committed := PAGE.read_text(encoding="utf-8")):
-        sys.stderr.writelines(difflib.unified_diff(committed.splitlines(True), page.splitlines(True), "page", "help"))
-        sys.exit("docs/reference/commands.md is stale: run tests/repository/docs/commands.py")
-
-
 if __name__ == "__main__":
-    main()
+    write_or_check(PAGE, lambda: render(find_binary()), __doc__)

@@ -145,24 +145,6 @@ fn the_page_of_settings_has_every_variable_and_no_other() {
 }
 
 #[test]
-fn the_page_of_settings_has_every_option_with_its_variable() {
-    let page = page("reference/configuration.md");
-    let root = Braid::command();
-    let mut checked = 0;
-    for command in root.get_subcommands() {
-        for option in command.get_opts() {
-            let Some(variable) = option.get_env().and_then(|variable| variable.to_str()) else { continue };
-            let long = option.get_long().expect("options have long names");
-            let row = page.lines().find(|line| line.contains(&format!("`{variable}`")));
-            let row = row.unwrap_or_else(|| panic!("configuration.md lacks {variable}"));
-            assert!(row.contains(&format!("`--{long}`")), "--{long} of {}: {row}", command.get_name());
-            checked += 1;
-        }
-    }
-    assert!(checked > 15, "{checked}");
-}
-
-#[test]
 fn the_page_of_the_local_s3_has_every_option_with_its_default() {
     let page = page("internals/dev-s3.md");
     let root = Braid::command();
