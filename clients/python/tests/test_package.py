@@ -47,6 +47,6 @@ def test_a_wheel_in_a_fresh_environment_runs_the_example_of_the_page(lake, tmp_p
     python, wheel = tmp_path / "fresh/bin/python", next(tmp_path.glob("*.whl"))
     run(sys.executable, "-m", "pip", "--python", python, "install", "--no-compile", wheel, env=variables)
 
-    example = re.search("```python\n(.*?)```", (CHECKOUT / "docs/reference/python.md").read_text(), re.DOTALL)[1]
+    example = re.search("```python\n(.*?)```", (CHECKOUT / "docs/guides/python.md").read_text(), re.DOTALL)[1]
     said = run(python, "-W", "error", "-c", example, cwd=tmp_path, env=variables)
     assert said.endswith("Progress(files=2, total_files=2, bytes=10, total_bytes=10)\n")

@@ -1,4 +1,4 @@
-"""Client of Braid, a metadata service for versioned data lakes. The manual is docs/reference/python.md."""
+"""Client of Braid, a metadata service for versioned data lakes. Start with docs/guides/python.md."""
 
 from braid._branch import Branch
 from braid._client import Client

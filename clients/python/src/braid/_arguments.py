@@ -15,7 +15,9 @@ from typing import Any
 from braid.errors import ArgumentTypeError, InvalidArgumentError
 
 PathLike = str | os.PathLike[str]
+"""A string or a `Path`. A `Path` that names something in a repository must be relative, and must not contain `..`."""
 Paths = PathLike | Iterable[PathLike]
+"""One path, or several."""
 
 # In the format of a buffer: the names of fields, and the codes of Python's objects and of C's pointers.
 _FIELD_NAME = re.compile(":[^:]*:")

@@ -43,9 +43,9 @@ from braid.v1 import commit_pb2, import_pb2, publish_pb2, ref_pb2, undo_pb2
 
 
 class Branch(Ref):
-    """A branch. Readers see a change at once; `commit` puts it into history.
+    """A branch, which you can read like any `Ref`, and change. You get one from `Repository.branch`.
 
-    `if_generation` makes a change depend on the generation of the object at the path. 0 means that there is none.
+    Each change is staged: everyone who reads the branch sees it at once, and `commit` adds it to the history.
     """
 
     def __init__(self, place: Place) -> None:
@@ -56,9 +56,10 @@ class Branch(Ref):
 
     @contextmanager
     def transaction(self) -> Iterator[Branch]:
-        """Stages the changes of a `with` block together at its end, or none if it raises. Reads do not see them before.
+        """Stages all changes of a `with` block together when the block ends, or none of them if the block raises.
 
-        They are those made through this object by this thread, and through the yielded object by any thread.
+        It does not commit them, and reads inside the block do not see them. The transaction covers the calls that this
+        thread makes on this object. Other threads can take part by using the object that `with` yields.
         """
         self._refuse_in_transaction("another transaction")
         inner = Branch(self._place)
@@ -80,7 +81,14 @@ class Branch(Ref):
         metadata: Mapping[str, str] | None = None,
         if_generation: int | None = None,
     ) -> None:
-        """Stages an object. Text is stored as UTF-8. The content type is that of the extension by default."""
+        """Uploads `data`, and stages it at `path`. A string is stored as UTF-8.
+
+        The default `content_type` follows from the path's extension.
+
+        With `if_generation`, the write raises `PreconditionFailedError` unless the object at the path still has that
+        `Object.generation`. With `if_generation=0`, it raises `AlreadyExistsError` if the path has an object. In a
+        transaction, either condition raises `PreconditionFailedError` when the block ends.
+        """
         target = _target(as_path(path, "path"), content_type, metadata, if_generation)
         _files.store(self._place, target, Body(io.BytesIO(as_data(data, "data"))), self._current())
 
@@ -118,7 +126,11 @@ class Branch(Ref):
         content_type: str | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> Any:
-        """Opens an object. One that is written is staged when it is closed, unless its `with` block raises."""
+        """Opens an object for reading (`"rb"`, `"r"`), for writing (`"wb"`, `"w"`), or as a new one (`"xb"`, `"x"`).
+
+        What you write is buffered locally, and staged when you close the file. Nothing is staged if the file's `with`
+        block raises. A file that is never closed is not staged either, and gives a warning. To append, use fsspec.
+        """
         name, mode = as_path(path, "path"), as_str(mode, "mode")
         if mode not in ("wb", "w", "wt", "xb", "x", "xt"):
             if content_type is not None or metadata is not None:
@@ -149,9 +161,10 @@ class Branch(Ref):
         parallel: int | None = None,
         progress: OnProgress | None = None,
     ) -> Progress:
-        """Stages a file, or the files of a folder that its `.braidignore` files do not leave out.
+        """Uploads and stages the file or the folder `local`, without the files that a `.braidignore` matches.
 
-        A file goes into `path` if that is a directory. After a failure, some files may be staged.
+        If `path` is a directory, a single file goes into it. Every object gets `metadata`. `parallel` and `progress`
+        work as in `download`. If the upload fails, some files may already be staged.
         """
         source, path = Path(as_local_path(local, "local")), as_new_path(path, "path")
         parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
@@ -160,34 +173,47 @@ class Branch(Ref):
         return _folders.upload(self._place, source, path, metadata, self._current(), parallel, progress)
 
     def delete(self, path: PathLike, *, if_generation: int | None = None) -> None:
-        """Deletes one object, if it exists. A directory stays, with a warning."""
+        """Deletes one object, if it exists. `if_generation` works as in `write`.
+
+        If the path is a directory, the call deletes nothing and gives a warning.
+        """
         path, generation = as_path(path, "path"), optional(as_count, if_generation, "if_generation")
         _object_changes.delete(self._place, path, generation, self._current())
 
     def delete_directory(self, directory: PathLike) -> None:
-        """Deletes all objects in a directory atomically, however many they are. An object stays, with a warning."""
+        """Deletes a directory of any size atomically.
+
+        If the path is an object, the call deletes nothing and gives a warning.
+        """
         _object_changes.delete_directory(self._place, as_path(directory, "directory"), self._current())
 
     def copy(self, source: PathLike, destination: PathLike, *, ref: RefLike | None = None) -> None:
-        """Copies an object of this branch, or of another ref of the repository. Both paths share the data.
+        """Copies an object without transferring its data. If `destination` is a directory, the copy goes into it.
 
-        The object goes into `destination` if that is a directory.
+        `source` is a path on this branch, or at `ref`, which is another ref of the same repository.
         """
         source, destination = as_path(source, "source"), as_new_path(destination, "destination")
         origin = self._place if ref is None else replace(self._place, reference=self._name_of(ref, "ref"))
         _object_changes.copy(origin, source, self._place, destination, self._current())
 
     def move(self, source: PathLike, destination: PathLike, *, overwrite: bool = False) -> None:
-        """Renames an object, or a directory of any size, atomically. An object goes into an existing directory."""
+        """Renames an object, or a directory of any size, atomically.
+
+        If you move an object and `destination` is a directory, the object goes into it. To replace what is at the
+        destination, pass `overwrite=True`.
+        """
         source, destination = as_path(source, "source"), as_new_path(destination, "destination")
         _object_changes.move(self._place, source, destination, as_bool(overwrite, "overwrite"), self._current())
 
     def changes(self, prefix: PathLike = "") -> Iterator[Change]:
-        """Yields the uncommitted changes: those from the branch's head to what reads of the branch show."""
+        """Yields the uncommitted changes under `prefix`, compared with the branch's head."""
         return _diffs.uncommitted(self._place, as_prefix(prefix, "prefix"))
 
     def changes_digest(self, paths: Paths | None = None) -> str:
-        """Returns a digest of the uncommitted changes, for a commit of the same paths. Take it before a review."""
+        """Returns a hash of the uncommitted changes, which `commit` takes as `expect_changes`.
+
+        Get it before you review the changes. If you will commit only some `paths`, pass the same paths here.
+        """
         named = None if paths is None else as_list(as_path, paths, "paths")
         if named == []:
             raise InvalidArgumentError("paths is empty: name at least one, or pass None for all changes")
@@ -195,7 +221,7 @@ class Branch(Ref):
         return self._place.connection.rpc.call(request, publish_pb2.ChangesDigest).digest
 
     def reset(self, path: PathLike | None = None) -> None:
-        """Drops uncommitted changes: all, or those of an object or a directory."""
+        """Discards the uncommitted changes of an object or a directory. Without `path`, it discards all of them."""
         self._refuse_in_transaction("a reset")
         request = ref_pb2.ResetBranchRequest(repository=self._place.repository, branch=self.name)
         if path is None:
@@ -218,9 +244,13 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_changes: str | None = None,
     ) -> Commit:
-        """Commits the uncommitted changes, or those of some objects and directories.
+        """Commits the branch's uncommitted changes, and returns the new commit.
 
-        Raises `UnexpectedStateError` unless the branch is at `expect_head`, and `changes_digest` is `expect_changes`.
+        * With `paths`, it commits only the changes of these objects and directories.
+        * If there are no changes, it raises `NothingToDoError`, unless you pass `allow_empty=True`.
+        * `expect_head` is the commit at which the branch must be: a `Commit`, or at least 7 digits of its id.
+          `expect_changes` is an earlier result of `changes_digest`. If either differs now, the call raises
+          `UnexpectedStateError` and commits nothing.
         """
         self._refuse_in_transaction("a commit")
         named = None if paths is None else as_list(as_path, paths, "paths")
@@ -231,13 +261,20 @@ class Branch(Ref):
         return _publish.publish(self._place, request, head=expect_head, changes=expect_changes)
 
     def commit_job(self) -> CommitJob | None:
-        """Returns the progress of the branch's long commit, if one is running."""
+        """Returns the progress of a long commit that is running on this branch, or `None`.
+
+        `commit` blocks, so call this from another thread or process.
+        """
         request = commit_pb2.GetCommitJobRequest(repository=self._place.repository, branch=self.name)
         found = self._place.connection.rpc.call(request, commit_pb2.GetCommitJobResponse)
         return commit_job_of(found.job) if found.HasField("job") else None
 
     def cancel_commit(self) -> bool:
-        """Cancels the branch's long commit, and returns whether one was running. Its changes stay uncommitted."""
+        """Cancels a long commit that is running on this branch, and returns whether there was one.
+
+        The changes stay uncommitted. The waiting `commit` call raises `PreconditionFailedError` with the reason
+        `commit_cancelled`.
+        """
         self._refuse_in_transaction("cancelling a commit")
         request = commit_pb2.CancelCommitJobRequest(repository=self._place.repository, branch=self.name)
         return self._place.connection.rpc.call(request, commit_pb2.CancelCommitJobResponse).cancelled
@@ -255,11 +292,18 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Merges a ref into this branch. `prefer` names the side that wins a conflict.
+        """Merges `source` into this branch, and returns the merge commit. See docs/guides/merges.md.
 
-        `take` does so for the paths that match a pattern, as in `{"sales/": "source"}`. The last match counts.
-        With `keys`, as in `{"labels/*.csv": "id"}`, the rows of files that both sides changed are combined.
-        Raises `UnexpectedStateError` unless the branch is at `expect_head`, and the source at `expect_source`.
+        A conflict raises `MergeConflictError`, unless one of the first three options resolves it.
+
+        * `prefer` names the side that wins every conflict.
+        * `take` names the winning side for the paths that match a pattern, as in `{"sales/": "source"}`. If several
+          patterns match a path, the last one counts.
+        * `keys` names the key columns of files, as in `{"labels/*.csv": "id"}`. If both sides changed such a file,
+          Braid merges its rows.
+        * With `squash=True`, the new commit has only this branch's head as its parent.
+        * `expect_head` and `expect_source` are the commits at which this branch and the source must be. If either has
+          moved, the call raises `UnexpectedStateError` and merges nothing.
         """
         self._refuse_in_transaction("a merge")
         request = self._merge_request(source, prefer, take, add_keys(metadata, keys))
@@ -275,7 +319,10 @@ class Branch(Ref):
         keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> MergePreview:
-        """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
+        """Returns what `merge` would do with these options, or raises the error that `merge` would raise.
+
+        It changes no branch, and runs no checks.
+        """
         return _publish.preview(self._place, self._merge_request(source, prefer, take, add_keys(metadata, keys)))
 
     def conflicts(
@@ -289,7 +336,10 @@ class Branch(Ref):
         keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> list[Conflict]:
-        """Returns the conflicts on which that operation would fail with these options."""
+        """Returns the conflicts that would make a merge of `source` fail, given these options of `merge`.
+
+        For the conflicts of a revert or a cherry-pick, set `operation`, and pass the commit as `source`.
+        """
         merge = self._merge_request(source, prefer, take, add_keys(metadata, keys))
         parent_number = _parent_number(parent)
         request = commit_pb2.ListConflictsRequest()
@@ -316,9 +366,10 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Gives this branch exactly the source's version of a directory or an object, by one commit.
+        """Makes one commit that replaces a directory or an object on this branch with its version at `source`.
 
-        It passes the checks of a merge. A path that the source lacks is deleted only with `allow_empty`.
+        The commit must pass the same checks as a merge. If the source has nothing at `path`, the call fails, unless you
+        pass `allow_empty=True` to delete the path here too. The other options are those of `merge`.
         """
         self._refuse_in_transaction("a promotion")
         request = publish_pb2.PromoteRequest(
@@ -346,9 +397,12 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Undoes one commit by a new one. For a merge, `parent=1` undoes what it brought to its destination.
+        """Makes a new commit that undoes the changes of `commit`.
 
-        In a conflict, the source is the version before the commit. The other options are those of `merge`.
+        To revert a merge, pass `parent=1`, which undoes what the merge brought into its destination. With
+        `allow_empty=True`, the call makes a commit even if nothing changes.
+
+        The other options are those of `merge`. In a conflict, `"source"` means the version from before `commit`.
         """
         self._refuse_in_transaction("a revert")
         request = commit_pb2.RevertRequest(
@@ -378,7 +432,7 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Applies the changes of one commit by a new one. The options are those of `revert`."""
+        """Makes a new commit that applies the changes of `commit` to this branch. It takes the options of `revert`."""
         self._refuse_in_transaction("a cherry-pick")
         request = commit_pb2.CherryPickRequest(
             repository=self._place.repository,
@@ -403,13 +457,18 @@ class Branch(Ref):
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
     ) -> Import:
-        """Replaces a directory with the objects whose addresses begin with `uri`, without copying them, and waits.
+        """Replaces `directory` with objects that are already in a bucket, without copying their data.
 
-        `inventory` is the `manifest.json` of an S3 Inventory to read instead of listing. With `message`, the import is
-        committed. It fails if there is no such object, unless `allow_empty` is set, or if it would discard
-        an uncommitted upload. The name of a directory needs its slash if it also matches other objects.
+        The call waits for the import to end. It fails if the import would discard an uncommitted upload. See
+        docs/guides/existing-bucket.md.
 
-        `uri` can also map up to 1,000 prefixes to directories below `directory`. Then only those are replaced, at once.
+        * `uri` is the prefix of the objects, such as `s3://bucket/photos/`. The last slash is required if the prefix
+          would also match other objects, such as those in `photos-old/`.
+        * `uri` can also be a dictionary that maps up to 1,000 prefixes to subdirectories of `directory`. The import
+          then replaces only these subdirectories, all at once.
+        * `inventory` is the address of an S3 Inventory's `manifest.json`. Braid reads it instead of listing the bucket.
+        * With `message`, Braid commits the import, and gives the commit `metadata`. Otherwise the import is staged.
+        * If no object has the prefix, the call fails, unless you pass `allow_empty=True`.
         """
         self._refuse_in_transaction("an import")
         prefixes = as_metadata(uri, "uri") if isinstance(uri, Mapping) else {as_str(uri, "uri"): ""}
@@ -452,9 +511,10 @@ class Branch(Ref):
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Gives this branch the content of another ref, by a new commit. It also works on a protected branch.
+        """Makes a new commit that gives this branch the content of `to`. This also works on a protected branch.
 
-        Only a table that cannot get its former rows conflicts. With `prefer="destination"`, it stays as it is.
+        The only possible conflict is a table whose earlier rows Braid cannot restore. Pass `prefer="destination"` to
+        leave such a table as it is now. The other options are those of `merge`.
         """
         self._refuse_in_transaction("a rollback")
         request = undo_pb2.RollbackRequest(
@@ -468,7 +528,7 @@ class Branch(Ref):
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
     def as_of(self, time: datetime) -> Ref:
-        """Returns the commit that was the branch's head at a time, for reading. The time needs a time zone."""
+        """Returns a ref for the commit that was this branch's head at `time`, which must have a time zone."""
         if not isinstance(time, datetime):
             raise wrong_type(time, "time", "a datetime with a time zone")
         if time.utcoffset() is None:

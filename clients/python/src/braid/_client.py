@@ -19,13 +19,23 @@ from braid.errors import InvalidArgumentError
 from braid.v1 import job_pb2, repository_pb2
 
 File = str | os.PathLike[str] | None
+"""The path of a local file."""
 
 
 class Client:
-    """A client that threads can share, and that works after `fork` and `pickle`.
+    """A connection to a Braid server. Threads can share one client, and it keeps working after `fork` and `pickle`.
 
-    What is not given comes from the command line's variables and configuration file. `cached` reads data from
-    workers that cache it, and `zone` prefers those in one zone. `attempts` counts the first one.
+    A setting that you leave out comes from the same environment variables and configuration file as for the command
+    line. See docs/reference/configuration.md.
+
+    * `endpoint` is the URL of the server's gRPC port. For several nodes, separate their URLs by commas.
+    * To sign in, give `access_key_id` and `secret_access_key`, or `token`, or `token_file`, or the PEM files
+      `client_cert` and `client_key`.
+    * `ca_file` is a PEM file with additional CA certificates to trust.
+    * `config` is a configuration file to read instead of the default one.
+    * With `cached=True`, the client downloads from the cluster's data cache if there is one. It prefers the cache's
+      workers in `zone`.
+    * `attempts` is how often the client tries a call or a transfer, including the first try.
     """
 
     def __init__(
@@ -70,22 +80,26 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Closes the connections. A later call opens new ones."""
+        """Closes the network connections, as the end of a `with` block does. A later call opens new ones."""
         self._connection.rpc.close()
         self._connection.http.close()
 
     def repository(self, name: str) -> Repository:
-        """Returns a repository, without a call."""
+        """Returns the repository with this name, without checking that it exists."""
         return Repository(self._connection, as_str(name, "name"))
 
     def repositories(self, prefix: str = "") -> Iterator[Repository]:
+        """Yields the repositories whose names begin with `prefix`, sorted by name."""
         request = repository_pb2.ListRepositoriesRequest(prefix=as_str_or_empty(prefix, "prefix"))
         response = repository_pb2.ListRepositoriesResponse
         listed = _resuming.in_order_of("name", self._connection.rpc, request, response, "repositories")
         return (self.repository(found.name) for found in listed)
 
     def create_repository(self, name: str, *, default_branch: str = "main", storage: str = "") -> Repository:
-        """Creates a repository. `storage` is like `s3://bucket/prefix`; by default the server chooses."""
+        """Creates a repository.
+
+        `storage` is where it keeps its data, such as `s3://bucket/prefix`. By default, the server chooses a place.
+        """
         request = repository_pb2.CreateRepositoryRequest(
             name=as_str(name, "name"),
             default_branch=as_str_or_empty(default_branch, "default_branch"),
@@ -94,12 +108,18 @@ class Client:
         return self.repository(self._connection.rpc.call(request, repository_pb2.Repository).name)
 
     def delete_repository(self, name: str, *, force: bool = False) -> None:
-        """Deletes a repository with its history. Its data stays in the bucket. A read-only one needs `force`."""
+        """Deletes a repository and its history. Its data stays in the bucket.
+
+        To delete a read-only repository, pass `force=True`.
+        """
         request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"), force=as_bool(force, "force"))
         self._connection.rpc.call(request, repository_pb2.DeleteRepositoryResponse)
 
     def jobs(self, repository: str = "", *, kind: str = "", ended: bool = False) -> Iterator[Job]:
-        """Lists the background jobs that you may see, by id. `ended` includes those that have ended."""
+        """Yields the background jobs that you may see, sorted by id. See docs/operations/jobs.md.
+
+        `repository` and `kind` select some of them. With `ended=True`, the result includes jobs that have ended.
+        """
         request = job_pb2.ListJobsRequest(
             repository=as_str_or_empty(repository, "repository"),
             kind=as_str_or_empty(kind, "kind"),
@@ -109,10 +129,13 @@ class Client:
         return (job_of(job) for page in pages for job in page.jobs)
 
     def job(self, id: str) -> Job:
-        """Returns the job with an id like `gc:lake`."""
+        """Returns the job with this id, such as `gc:lake`."""
         return job_of(self._connection.rpc.call(job_pb2.GetJobRequest(id=as_str(id, "id")), job_pb2.Job))
 
     def cancel_job(self, id: str) -> str:
-        """Cancels a job, and returns what becomes of its work. Raises `PreconditionFailedError` if it has ended."""
+        """Cancels a job, and returns a text that says what happens to its work.
+
+        Raises `PreconditionFailedError` if the job has already ended.
+        """
         request = job_pb2.CancelJobRequest(id=as_str(id, "id"))
         return self._connection.rpc.change_once(request, job_pb2.CancelJobResponse).outcome

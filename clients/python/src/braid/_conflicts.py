@@ -13,9 +13,10 @@ from braid.v1 import commit_pb2
 
 _KEYS = ".braid.merge.keys"
 
-# The key columns for patterns of paths, which are strings or `Path`s.
 Keys = Mapping[Any, str | Iterable[str]]
+"""Maps a pattern of paths, as a string or a `Path`, to the key column or the key columns of those files."""
 RowConflictKind = Literal["cell", "deleted_row", "deleted_column", "repeated_key"]
+"""Both sides changed a cell, one side deleted a row or a column that the other edited, or rows share a key."""
 
 _KINDS: dict[int, RowConflictKind] = {
     commit_pb2.ROW_CONFLICT_KIND_CELL: "cell",
@@ -27,9 +28,11 @@ _KINDS: dict[int, RowConflictKind] = {
 
 @dataclass(frozen=True)
 class Rows:
-    """As a key of `take`, it names conflicts within the files that match `pattern`.
+    """Selects conflicts inside the files that match `pattern`. Use it as a key of `take` in a merge.
 
-    `key` and `column` name a cell, and either alone a row or a column. With neither, it names all other conflicts.
+    For example, `take={Rows("labels/a.csv", key="7", column="label"): "source"}` resolves one cell. Leave out `column`
+    to select a whole row, or `key` to select a whole column. Leave out both to select all conflicts of the file that no
+    other entry resolves.
     """
 
     pattern: PathLike
@@ -39,15 +42,18 @@ class Rows:
 
 @dataclass(frozen=True)
 class RowConflict:
-    """A conflict within a file. As a key of `take`, it names itself.
+    """A conflict inside a file. To resolve it, use it as a key of `take` in a merge.
 
-    `base`, `destination` and `source` are the start of the cell or the row, or None if that version lacks it.
+    `base`, `destination` and `source` show the cell or the row in each version. A long value is shortened, and the
+    value is `None` if that version does not have the cell or the row.
     """
 
     path: str
     kind: RowConflictKind
     key: tuple[str, ...]
+    """The row's values in the key columns. It is empty if a whole column conflicts."""
     column: str | None
+    """`None` if a whole row conflicts."""
     base: str | None
     destination: str | None
     source: str | None
@@ -55,16 +61,16 @@ class RowConflict:
 
 @dataclass(frozen=True)
 class Conflict:
-    """A path on which a merge fails.
-
-    For a file of rows, `reason` says why they were not merged. Otherwise `rows` has the first of `total` conflicts.
-    """
+    """A path that makes a merge fail. The fields after `path` apply to files of rows."""
 
     path: str
     reason: str = ""
+    """Why Braid could not merge the file's rows at all."""
     key_columns: tuple[str, ...] = ()
     total: int = 0
+    """How many conflicts there are inside the file."""
     rows: tuple[RowConflict, ...] = field(default=(), repr=False)
+    """The first of those conflicts."""
 
 
 def add_keys(metadata: Mapping[str, str] | None, keys: Keys | None) -> dict[str, str]:

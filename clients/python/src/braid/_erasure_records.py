@@ -10,30 +10,34 @@ from braid.v1 import erasure_pb2
 
 @dataclass(frozen=True)
 class ErasureObject:
-    """A version of an object whose data an erasure covers. Without `refs`, it is only in history."""
+    """A version of an object whose data an erasure covers."""
 
     repository: str
     path: str
     address: str
     size: int
     checksum: str
-    # `selected`, `shared` or `copy`.
     relation: str
-    # `upload`, which Braid deletes, or `inline` or `imported`, which it only refuses to serve.
+    """`selected` if you chose it, `shared` if it uses the data of a selected object, or `copy` if Braid copied that
+    data into it.
+    """
     storage: str
-    # The first 20 branches and tags that have it.
+    """`upload` for data that Braid deletes. Braid only refuses to serve `inline` and `imported` data."""
     refs: tuple[str, ...]
+    """The first 20 branches and tags that have it. If there are none, it is only in older commits."""
     erased_by: str | None
 
 
 @dataclass(frozen=True)
 class ErasureRef:
-    """A `branch` or a `tag`, with the number of its objects that an erasure covers."""
+    """A branch or a tag that an erasure affects."""
 
     repository: str
     name: str
     kind: str
+    """`branch` or `tag`."""
     objects: int
+    """How many of its objects the erasure covers."""
 
 
 @dataclass(frozen=True)
@@ -43,19 +47,22 @@ class ErasureRemnant:
     kind: str
     subject: str
     what: str
-    # Whether erased content remains there, or may.
+    """What remains, and what you can do about it."""
     has_content: bool
-    # Whether Braid cannot tell if it does.
+    """Whether erased content remains there, or may remain."""
     is_unknown: bool = False
+    """Whether Braid cannot tell if content remains."""
 
 
 @dataclass(frozen=True)
 class ErasurePlan:
-    """All that an erasure affects. `files` counts distinct pieces of data, and `bytes` is their size."""
+    """Everything that an erasure affects."""
 
     digest: str
     files: int
+    """The number of stored files. Objects that share their data count once."""
     bytes: int
+    """The size of those files."""
     repositories: tuple[str, ...]
     needs_approval: bool
     content_remains: bool
@@ -63,16 +70,17 @@ class ErasurePlan:
     refs: tuple[ErasureRef, ...] = field(repr=False)
     remnants: tuple[ErasureRemnant, ...] = field(repr=False)
     _request: erasure_pb2.PlanErasureRequest | None = field(repr=False, compare=False)
-    # `complete`, `incomplete` or `unknown`. Until the erasure has finished, it is the one that is expected.
     verdict: str | None = None
+    """`complete`, `incomplete` or `unknown`. Until the erasure has finished, this is the expected verdict."""
 
 
 @dataclass(frozen=True)
 class Erasure:
-    """An erasure as it was read. `state` is `awaiting_approval`, `running`, `finished`, `failed` or `cancelled`."""
+    """An erasure, as it was when you read it. Call `Repository.erasure` to get its current state."""
 
     id: str
     state: str
+    """`awaiting_approval`, `running`, `finished`, `failed` or `cancelled`."""
     reason: str
     requested_by: str
     requested_at: datetime
@@ -80,16 +88,16 @@ class Erasure:
     erased_at: datetime | None
     files: int
     files_done: int
-    # What its receipt says; `None` unless it has finished.
     content_remains: bool | None
+    """Whether the receipt says that erased content remains. `None` until the erasure has finished."""
     error: str | None
-    # `complete`, `incomplete` or `unknown`; `None` unless it has finished, and for an erasure of release 0.5.
     verdict: str | None = None
+    """`complete`, `incomplete` or `unknown`. `None` until the erasure has finished, or if release 0.5 ran it."""
 
 
 @dataclass(frozen=True)
 class ErasureFinding:
-    """A fault that contradicts a receipt, or a note on what could not be checked."""
+    """A fault that contradicts a receipt if `is_fault` is set, and otherwise a note on what could not be checked."""
 
     is_fault: bool
     subject: str
@@ -98,16 +106,17 @@ class ErasureFinding:
 
 @dataclass(frozen=True)
 class ErasureVerification:
-    """The result of checking a receipt. It is true if the receipt is valid and no content remains."""
+    """The result of checking a receipt. In an `if`, it is true if the receipt is valid and no content remains."""
 
     content_remains: bool
     findings: tuple[ErasureFinding, ...]
     remnants: tuple[ErasureRemnant, ...] = field(repr=False)
-    # As it is now; `None` for a receipt of release 0.5 that lists no content.
     verdict: str | None = None
+    """The verdict at the time of the check. `None` for a receipt of release 0.5 that lists no content."""
 
     @property
     def is_valid(self) -> bool:
+        """Whether none of the findings is a fault."""
         return not any(finding.is_fault for finding in self.findings)
 
     def __bool__(self) -> bool:
@@ -116,7 +125,7 @@ class ErasureVerification:
 
 @dataclass(frozen=True)
 class LegalHold:
-    """Forbids the erasure of a path. One that ends with `/` covers a directory, and an empty one the repository."""
+    """Forbids the erasure of a path. A path that ends with `/` covers a directory, and `""` the whole repository."""
 
     path: str
     reason: str
@@ -126,10 +135,11 @@ class LegalHold:
 
 @dataclass(frozen=True)
 class ErasureRules:
-    """What a repository demands of erasures. `waiver_requested_by` has asked to end approvals."""
+    """A repository's rules for erasures."""
 
     needs_approval: bool
     waiver_requested_by: str | None
+    """The user who has asked to turn approvals off. A second user must confirm that."""
     holds: tuple[LegalHold, ...]
 
 

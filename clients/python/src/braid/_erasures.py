@@ -57,9 +57,14 @@ class ErasureMethods:
         tables: Paths = (),
         check_logs: bool = False,
     ) -> ErasurePlan:
-        """Finds all that an erasure would affect, and erases nothing. A path that ends with `/` is a prefix.
+        """Returns everything that an erasure would affect, and erases nothing. See docs/guides/erase.md.
 
-        With `check_logs`, the erasure also deletes the output of hooks and scripted checks that could read the data.
+        * `paths` selects every version of these objects. A path that ends with `/` selects a directory.
+        * `prefixes` selects every version of the objects whose paths begin with one of them.
+        * `checksums` selects the objects that have one of these checksums, at any path.
+        * `tables` selects the data files of these tables that no branch's current snapshot needs.
+        * With `check_logs=True`, the erasure also deletes the output of hooks and scripted checks that could read the
+          data.
         """
         named, starts = as_list(as_path, paths, "paths"), as_list(as_prefix, prefixes, "prefixes")
         selection = erasure_pb2.ErasureSelection(
@@ -76,10 +81,13 @@ class ErasureMethods:
         return plan
 
     def start_erasure(self, plan: ErasurePlan, *, reason: str) -> Erasure:
-        """Starts the erasure of a plan, or asks for its approval. It cannot be undone.
+        """Starts the erasure that `plan` describes. An erasure cannot be undone.
 
-        Raises `PreconditionFailedError` with the reason `plan_changed` if it would now affect other objects,
-        or no longer wait for the approval that the plan has announced.
+        If the repository requires approvals, the erasure first waits for a second user to call `approve_erasure`.
+
+        Raises `PreconditionFailedError` with the reason `plan_changed` if the erasure would now affect other objects
+        than the plan lists. It also raises that if the plan needed an approval, but the erasure would now start without
+        one.
         """
         if not isinstance(plan, ErasurePlan):
             raise wrong_type(plan, "plan", "a result of plan_erasure()")
@@ -96,15 +104,16 @@ class ErasureMethods:
         return erasure_of(self._reports(request, erasure_pb2.StartErasureResponse)[-1].erasure)
 
     def approve_erasure(self, erasure: Erasure | str) -> Erasure:
-        """Approves and starts an erasure that another user has requested. `read_erasure` returns its plan."""
+        """Approves and starts an erasure that another user has requested. Review its plan with `read_erasure` first."""
         request = erasure_pb2.ApproveErasureRequest(repository=self.name, id=_id_of(erasure))
         return erasure_of(self._reports(request, erasure_pb2.ApproveErasureResponse)[-1].erasure)
 
     def wait_for_erasure(self, erasure: Erasure | str, *, timeout: float | None = None) -> Erasure:
-        """Returns an erasure once it has finished. It also waits for an approval, and for a server that restarts.
+        """Waits until an erasure has finished, and returns it.
 
-        Raises `PreconditionFailedError` if it has failed or was cancelled, and `TimeoutError` after `timeout` seconds.
-        Neither a timeout nor an interrupt stops the job.
+        It also waits for an approval, and up to 10 minutes for a server that is down. It raises
+        `PreconditionFailedError` if the erasure has failed or was cancelled, and Python's `TimeoutError` after
+        `timeout` seconds. The erasure continues after a timeout or Ctrl-C.
         """
         timeout = optional(as_number, timeout, "timeout")
         began = answered = time.monotonic()
@@ -127,7 +136,7 @@ class ErasureMethods:
             pause = min(2 * pause, _LAST_PAUSE_SECONDS)
 
     def erasure(self, erasure: Erasure | str) -> Erasure:
-        """Reads the present state of an erasure, which is given as an `Erasure` or by its id."""
+        """Returns the current state of an erasure. Pass an `Erasure` or its id."""
         request = erasure_pb2.GetErasureRequest(repository=self.name, id=_id_of(erasure))
         return erasure_of(self._connection.rpc.call(request, erasure_pb2.Erasure))
 
@@ -143,7 +152,7 @@ class ErasureMethods:
         return (erasure_of(erasure) for erasure in erasures)
 
     def read_erasure(self, erasure: Erasure | str) -> ErasurePlan:
-        """Returns the plan of an erasure, or what its receipt lists once it has finished."""
+        """Returns an erasure's objects, refs and remnants: from its plan, or from its receipt once it has finished."""
         request = erasure_pb2.ReadErasureRequest(repository=self.name, id=_id_of(erasure))
         return plan_of(self._reports(request, erasure_pb2.ReadErasureResponse), None)
 
@@ -156,10 +165,10 @@ class ErasureMethods:
     def verify_erasure(
         self, erasure: Erasure | str, *, receipt: str | bytes | None = None, public_key: str | None = None
     ) -> ErasureVerification:
-        """Checks the stored receipt against the bucket.
+        """Checks the receipt that the server has stored against the bucket.
 
-        `receipt` is the content of your copy, which must equal the stored one apart from its formatting.
-        `public_key` must have signed it; the default is the installation's key.
+        To check your own copy too, pass its content as `receipt`. It must equal the stored receipt, apart from
+        formatting. The receipt must be signed with `public_key`, which is the installation's key by default.
         """
         if optional(as_str, public_key, "public_key") == "":
             raise InvalidArgumentError("public_key must not be empty")
@@ -177,17 +186,20 @@ class ErasureMethods:
         return rules_of(self._connection.rpc.call(request, erasure_pb2.ErasureRules))
 
     def set_erasure_approval(self, needs_approval: bool) -> ErasureRules:
-        """Demands a second user's approval for each erasure. To end that takes this call from two users."""
+        """Sets whether each erasure needs the approval of a second user.
+
+        To turn approvals off, two different users must each call this method with `False`.
+        """
         request = erasure_pb2.SetErasureApprovalRequest(
             repository=self.name, needs_approval=as_bool(needs_approval, "needs_approval")
         )
         return self._change_rules(request)
 
     def add_legal_hold(self, path: PathLike, *, reason: str, allow_unmatched: bool = False) -> ErasureRules:
-        """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything.
+        """Forbids the erasure of a path. A path that ends with `/` covers a directory, and `""` the whole repository.
 
-        A path at which nothing is found raises `NotFoundError`, or gives a warning if `allow_unmatched` is set.
-        While a repository has any hold, GC does not run in it, and it cannot be deleted.
+        Raises `NotFoundError` if nothing is found at the path. With `allow_unmatched=True`, that is only a warning.
+        While a repository has a legal hold, you cannot delete it, and garbage collection does not run in it.
         """
         path, reason = as_path(path, "path"), as_str(reason, "reason")
         request = erasure_pb2.AddLegalHoldRequest(
@@ -196,6 +208,7 @@ class ErasureMethods:
         return self._change_rules(request)
 
     def release_legal_hold(self, path: PathLike) -> ErasureRules:
+        """Removes the legal hold on this path."""
         path = as_path(path, "path")
         return self._change_rules(erasure_pb2.ReleaseLegalHoldRequest(repository=self.name, path=path))
 

@@ -27,7 +27,7 @@ _Found = tuple[Path, str, os.stat_result]
 
 @dataclass(frozen=True)
 class Progress:
-    """What a transfer has done, and its totals."""
+    """How many files and bytes an upload or a download has transferred, and how many it has to transfer in all."""
 
     files: int
     total_files: int
@@ -36,6 +36,7 @@ class Progress:
 
 
 OnProgress = Callable[[Progress], object]
+"""A function that receives the progress of an upload or a download, such as `print`."""
 
 
 class _Meter:

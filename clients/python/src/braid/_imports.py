@@ -27,12 +27,13 @@ _BY_CODE: dict[str, type[errors.BraidError]] = {
 
 @dataclass(frozen=True)
 class Import:
-    """A finished import. If there was nothing to change, it is `skipped`, and its commit is the branch's head."""
+    """A finished import."""
 
     id: str
     objects: int
     commit_id: str | None
     skipped: bool
+    """Whether there was nothing to change. `commit_id` is then the head that the branch already had."""
 
 
 def run(place: Place, request: import_pb2.StartImportRequest | import_pb2.StartInventoryImportRequest) -> Import:

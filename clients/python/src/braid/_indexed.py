@@ -19,9 +19,9 @@ from braid._sources import selection_of
 
 
 class IndexedDataset:
-    """The objects of a commit in the order of their paths, as a map-style data set for PyTorch's samplers.
+    """A map-style dataset of the objects in one commit, sorted by path. `dataset[i]` reads one sample.
 
-    All ranks see all samples. The arguments are those of `Dataset`.
+    Every rank sees all samples, so use a sampler to divide them. The arguments mean the same as for `Dataset`.
     """
 
     def __init__(
@@ -43,7 +43,7 @@ class IndexedDataset:
 
     @property
     def commit(self) -> str:
-        """The id of the commit that it reads."""
+        """The id of the commit that the dataset reads."""
         return self._selection.commit
 
     def __len__(self) -> int:

@@ -19,6 +19,7 @@ from typing import Literal, NamedTuple
 
 Slot = tuple[int, int]
 Remainder = Literal["keep", "drop", "repeat"]
+"""What a `Dataset` does if its samples cannot be divided equally among the ranks."""
 
 # At most 256: an index is a byte.
 RUN_OBJECTS = 128

@@ -29,10 +29,10 @@ _STRATEGIES = {
 
 _SIDES = {"source": commit_pb2.MERGE_SIDE_SOURCE, "destination": commit_pb2.MERGE_SIDE_DESTINATION}
 
-# The side that wins a conflict.
 Side = Literal["source", "destination"]
-# The sides for patterns of paths, which are strings or `Path`s, and for `Rows` and `RowConflict`s.
+"""The side that wins a conflict."""
 Take = Mapping[Any, Side]
+"""Maps conflicts to their winning side. A key is a pattern of paths, a `Rows` or a `RowConflict`."""
 
 Request = (
     commit_pb2.CommitRequest
@@ -48,15 +48,20 @@ Request = (
 
 @dataclass(frozen=True)
 class MergePreview:
-    """What a merge would do. A merge with the same options that expects `head` and `source` does exactly that.
+    """What a merge would do.
 
-    `result` can be read for two hours. `has_hidden_changes` is set if paths change that the caller may not read.
+    To get exactly this result, call `Branch.merge` with the same options, `expect_head=preview.head` and
+    `expect_source=preview.source`.
     """
 
     head: str
+    """The id of the destination's commit."""
     source: str
+    """The id of the source's commit."""
     result: Ref
+    """The merged content. You can read it for two hours."""
     has_hidden_changes: bool
+    """Whether the merge changes paths that you may not read."""
 
     def changes(self) -> Iterator[Change]:
         """Yields what the merge would add, change and remove."""

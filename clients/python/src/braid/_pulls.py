@@ -18,8 +18,11 @@ from braid._records import Commit, time_of
 from braid.v1 import check_pb2, commit_pb2, pull_pb2
 
 Status = Literal["open", "closed", "merged"]
+"""The status of a pull request."""
 Obstacle = Literal["nothing_to_merge", "source_deleted", "destination_deleted"]
+"""The reason why an open pull request cannot be merged."""
 Selection = Literal["open", "closed", "all"]
+"""Which pull requests to list."""
 
 _STATUSES: dict[int, Status] = {
     pull_pb2.PULL_REQUEST_STATUS_OPEN: "open",
@@ -42,32 +45,34 @@ _FILTERS = {
 
 @dataclass(frozen=True)
 class Approval:
-    """A user's approval of one commit. It is no longer current once the source has moved, or if it does not count."""
+    """A user's approval of one commit of a pull request's source."""
 
     user: str
     commit: str
     is_current: bool
+    """False if the source has moved since, or if the approval does not count for the open pull request."""
     approved_at: datetime = field(repr=False)
 
 
 @dataclass(frozen=True)
 class PullRequest:
-    """A pull request as it was when it was read. In a list, its `description` is empty."""
+    """A pull request, as it was when you read it. Call `Repository.pull_request` to get its current state."""
 
     id: str
-    # One that was stored without a number has none while the server cannot write.
     number: int | None
+    """`None` only if the pull request was stored without a number, and the server cannot write one now."""
     title: str
     source: str
     destination: str
     status: Status
     author: str = field(repr=False)
     description: str = field(repr=False)
+    """It is empty in the results of `Repository.pull_requests`."""
     created_at: datetime = field(repr=False)
     closed_at: datetime | None = field(repr=False)
     merged_commit: str | None = field(repr=False)
-    # Why it cannot be merged although it is open.
     obstacle: Obstacle | None = field(repr=False)
+    """Why the pull request cannot be merged although it is open, or `None`."""
     _place: Place = field(repr=False, compare=False)
 
     def merge(
@@ -82,7 +87,7 @@ class PullRequest:
         expect_head: Commit | str | None = None,
         expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Merges it, and returns the merge commit. The options are those of `Branch.merge`."""
+        """Merges the pull request, and returns the merge commit. The options are those of `Branch.merge`."""
         request = pull_pb2.MergePullRequestRequest(
             repository=self._place.repository,
             id=self.id,
@@ -102,7 +107,7 @@ class PullRequest:
         keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> list[Conflict]:
-        """Returns the conflicts on which `merge` would fail with these options."""
+        """Returns the conflicts that would make `merge` fail with these options."""
         merge = commit_pb2.MergeRequest(
             repository=self._place.repository,
             source=self.source,
@@ -114,24 +119,28 @@ class PullRequest:
         return list_conflicts(self._place, commit_pb2.ListConflictsRequest(merge=merge))
 
     def approve(self, *, expect_source: Commit | str | None = None) -> list[Approval]:
-        """Approves the head of its source, and returns all approvals. It fails if that head is not `expect_source`."""
+        """Approves the head of the source branch, and returns all approvals.
+
+        Pass the commit that you reviewed as `expect_source`. The call then raises `InvalidArgumentError` if the source
+        has moved.
+        """
         commit = _publish.full_id(self._place, "expect_source", expect_source)
         return self._approvals(
             check_pb2.ApprovePullRequestRequest(repository=self._place.repository, id=self.id, commit_id=commit)
         )
 
     def withdraw_approval(self) -> list[Approval]:
-        """Takes back the user's approval, and returns those that remain."""
+        """Takes back your approval, and returns the approvals that remain."""
         return self._approvals(
             check_pb2.ApprovePullRequestRequest(repository=self._place.repository, id=self.id, withdraw=True)
         )
 
     def approvals(self) -> list[Approval]:
-        """Reads its approvals, also those of earlier commits."""
+        """Returns all approvals, including those of earlier commits."""
         return self._approvals(check_pb2.ListApprovalsRequest(repository=self._place.repository, id=self.id))
 
     def close(self) -> PullRequest:
-        """Closes it without a merge, and returns its new state."""
+        """Closes the pull request without merging it, and returns its new state."""
         return self._set_status(pull_pb2.PULL_REQUEST_STATUS_CLOSED)
 
     def reopen(self) -> PullRequest:

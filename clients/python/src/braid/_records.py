@@ -14,7 +14,7 @@ from braid.v1 import commit_pb2, feed_pb2, job_pb2, object_pb2, ref_pb2, undo_pb
 
 @dataclass(frozen=True)
 class Object:
-    """One version of an object. `generation` changes with its data and its metadata."""
+    """One version of an object."""
 
     path: str
     size: int
@@ -23,14 +23,15 @@ class Object:
     metadata: dict[str, str] = field(repr=False, hash=False)
     modified: datetime = field(repr=False)
     generation: int = field(repr=False)
+    """Identifies this version. It changes whenever the data or the metadata changes."""
     _place: Place = field(repr=False, compare=False)
 
     def read(self) -> bytes:
-        """Returns the data. Raises `ConflictError` if the path has other data by now."""
+        """Downloads the data. Raises `ConflictError` if someone has since put other data at the path."""
         return self._download().read()
 
     def open(self) -> IO[bytes]:
-        """Opens the data for reading. Raises `ConflictError` if the path has other data by now."""
+        """Opens the data for reading. Raises `ConflictError` if someone has since put other data at the path."""
         return _files.reader(self._place, self._download())
 
     def _download(self) -> Download:
@@ -42,82 +43,94 @@ class Object:
 
 @dataclass(frozen=True)
 class Directory:
-    """The common beginning of paths, with its slash."""
+    """A directory in the result of `Ref.ls`. Its path ends with a slash."""
 
     path: str
 
 
 @dataclass(frozen=True)
 class Url:
-    """A presigned URL. Whoever has it can get the data until it expires. It is empty for erased or replaced data."""
+    """A presigned URL. Anyone who has it can download the object until the URL expires."""
 
     object: Object
     url: str = field(repr=False)
+    """It is empty if the object's data was erased, or was replaced in the bucket."""
     expires_at: datetime
 
 
 @dataclass(frozen=True)
 class Commit:
-    """A commit. The first parent of a merge is its destination."""
+    """A commit."""
 
     id: str
     message: str
     committer: str
     created_at: datetime
     parents: tuple[str, ...] = field(repr=False)
+    """The ids of its parents. In a merge commit, the first is the former head of the destination."""
     metadata: dict[str, str] = field(repr=False, hash=False)
 
 
 @dataclass(frozen=True)
 class CommitJob:
-    """The progress of a long commit: the files of its tree that the node wrote, and the parts that workers computed."""
+    """The progress of a long commit."""
 
     user: str
     started_at: datetime
     restarts: int
+    """How often the commit has started again because its node was lost."""
     files_written: int
+    """How many files of the commit's tree the node has written."""
     worker_parts: int
+    """How many parts of that tree workers have computed."""
 
 
 @dataclass(frozen=True)
 class Change:
-    """A path that differs. `conflict` is set if a merge would conflict on it."""
+    """A path that differs between two versions. An added path has no `old` object, and a removed path no `new` one."""
 
     path: str
     kind: Literal["added", "removed", "changed"]
     old: Object | None = field(repr=False)
     new: Object | None = field(repr=False)
     conflict: bool
+    """Whether a merge would have a conflict at this path."""
 
 
 @dataclass(frozen=True)
 class Event:
-    """An event of docs/reference/change-feed.md. Fields that its kind lacks are empty."""
+    """An event of the change feed. Fields that its `kind` does not use are empty. See docs/reference/change-feed.md."""
 
     kind: str
+    """What happened, such as `object.created`."""
     ref: str
     path: str
     position: str
+    """Pass it to `Repository.watch` to continue after this event. It is empty inside a snapshot."""
     time: datetime = field(repr=False)
     user: str = field(repr=False)
     request_id: str = field(repr=False)
     source: str = field(repr=False)
+    """The former name of a moved directory."""
     old: Object | None = field(repr=False)
     new: Object | None = field(repr=False)
     old_commit: str = field(repr=False)
     commit: str = field(repr=False)
     message: str = field(repr=False)
     layer: int | None = field(repr=False)
+    """A number that relates staged changes to commits. A commit includes the changes up to its own `layer`."""
     attributes: dict[str, str] = field(repr=False, hash=False)
 
 
 @dataclass(frozen=True)
 class BranchDetails:
-    """A branch in a list. `last_activity` is when it was created or its head last moved."""
+    """A branch in the result of `Repository.branch_details`."""
 
     name: str
     commit: str
+    """The id of its head."""
     last_activity: datetime
+    """When the branch was created, or when its head last moved."""
 
 
 @dataclass(frozen=True)
@@ -127,6 +140,7 @@ class ReflogEntry:
     ref: str
     kind: Literal["branch", "tag"]
     action: str
+    """What changed the ref, such as `create`, `commit`, `merge`, `reset` or `delete`."""
     time: datetime
     user: str
     old_commit: str | None
@@ -135,17 +149,21 @@ class ReflogEntry:
 
 @dataclass(frozen=True)
 class Job:
-    """Work that outlives a request. What its kind does not record is `None`."""
+    """Work that the server does in the background. A field is `None` if this kind of job does not record it."""
 
     id: str
     kind: str
     state: str
+    """`running`, `waiting`, `retrying`, `finished`, `failed` or `cancelled`."""
     repository: str | None
     user: str | None
     started: datetime | None
     progress: str
+    """How far the job is, in a few words."""
     runs: int | None
+    """How many runs of the job have started."""
     error: str | None
+    """The last error."""
 
 
 def time_of(stamp: Timestamp) -> datetime:

@@ -35,6 +35,7 @@ from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedEr
 from braid.v1 import commit_pb2, rows_pb2
 
 Order = Literal["path", "smallest", "largest", "oldest", "newest"]
+"""The order of the results of `Ref.find`."""
 
 # The most bytes in a path, and so in a prefix.
 _PATH_BYTES = 1024
@@ -45,10 +46,13 @@ _COMMITS: Shape[commit_pb2.Commit] = Shape(
 
 
 class Ref:
-    """A branch with its uncommitted changes, a tag, a commit, or an expression such as `main~2`.
+    """Something to read from: a branch with its uncommitted changes, a tag, a commit or an expression like `main~2`.
 
-    A path means the object if there is one, and else the directory. A `prefix` that is a string selects all paths that
-    begin with it, so end a directory with its slash. One that is a `Path` selects an object or a directory.
+    You get one from `Repository.ref`.
+
+    A `path` names the object at that path if there is one, and otherwise the directory. A `prefix` that is a string
+    selects all paths that begin with it, so `"train"` also selects `train_old/a.png`. To select only the directory,
+    pass `"train/"` or `Path("train")`.
     """
 
     def __init__(self, place: Place) -> None:
@@ -56,55 +60,69 @@ class Ref:
 
     @property
     def name(self) -> str:
+        """The name, the commit id or the expression with which this ref was made."""
         return self._place.reference
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}('{self._place.address()}')"
 
     def head(self) -> Commit:
-        """Returns the commit that it names now."""
+        """Returns the commit that this ref points to now."""
         request = commit_pb2.GetCommitRequest(repository=self._place.repository, reference=self.name)
         return commit_of(self._place.connection.rpc.call(request, commit_pb2.Commit))
 
     def pin(self) -> Ref:
-        """Returns the commit that it names now as a ref, which never changes."""
+        """Returns a ref for the commit that this ref points to now, without uncommitted changes. It never changes."""
         return Ref(replace(self._place, reference=self.head().id))
 
     def stat(self, path: PathLike) -> Object:
+        """Returns the size, the checksum and the metadata of an object. Raises `NotFoundError` if there is none."""
         return object_of(self._place, _listing.stat(self._place, as_path(path, "path")))
 
     def exists(self, path: PathLike) -> bool:
-        """Returns whether there is an object at the path. A missing ref is an error."""
+        """Returns whether there is an object at the path. Raises `NotFoundError` if the ref itself does not exist."""
         return _names.has_object(self._place, as_path(path, "path"))
 
     def objects(self, prefix: PathLike = "") -> Iterator[Object]:
-        """Yields all objects whose paths begin with the prefix, by path."""
+        """Yields all objects whose paths begin with `prefix`, at any depth, sorted by path."""
         wanted = as_prefix(prefix, "prefix")
         found = (object_of(self._place, item.object) for item in _listing.items(self._place, wanted.text))
         return wanted.select(found, lambda each: each.path)
 
     def ls(self, directory: PathLike = "") -> Iterator[Object | Directory]:
-        """Yields the objects and directories in one directory, by path. For an object, it yields that."""
+        """Yields the objects and directories directly in a directory, sorted by path.
+
+        If you pass the path of an object, it yields that object.
+        """
         return self._ls(as_path_or_root(directory, "directory"))
 
     def find(self, query: str, prefix: PathLike = "", *, order: Order = "path") -> Iterator[Object]:
-        """Yields the objects that match a query, such as `label:cat size>1MB`."""
+        """Yields the objects under `prefix` that match a query, such as `label:cat size>1MB`.
+
+        The syntax of queries is in docs/guides/search.md.
+        """
         wanted, order = as_prefix(prefix, "prefix"), as_choice(order, "order", get_args(Order))
         hits = _listing.hits(self._place, wanted.text, as_str_or_empty(query, "query"), order)
         found = (object_of(self._place, hit.object) for hit in hits)
         return wanted.select(found, lambda each: each.path, is_sorted=order == "path")
 
     def url(self, path: PathLike) -> Url:
+        """Returns a presigned URL from which anyone can download the object."""
         found = request_url(self._place, as_path(path, "path"), self._place.connection.cache_headers())
         return url_of(self._place, found)
 
     def urls(self, prefix: PathLike = "") -> Iterator[Url]:
-        """Yields a URL for each object with the prefix, from one call. Those that wait too long are renewed."""
+        """Yields a presigned URL for each object whose path begins with `prefix`.
+
+        This is faster than calling `url` for each object. If you iterate slowly, it renews the URLs that it has not
+        yielded yet.
+        """
         wanted, headers = as_prefix(prefix, "prefix"), self._place.connection.cache_headers()
         urls = (url_of(self._place, found) for found in stream_fresh_urls(self._place, wanted.text, headers))
         return wanted.select(urls, lambda each: each.object.path)
 
     def read(self, path: PathLike) -> bytes:
+        """Downloads an object, and returns its data."""
         return self._version(as_path(path, "path")).read()
 
     @overload
@@ -130,7 +148,10 @@ class Ref:
         errors: str | None = None,
         newline: str | None = None,
     ) -> IO[Any]:
-        """Opens the version that is at the path now. Text is UTF-8 by default."""
+        """Opens an object for reading, as bytes in mode `"rb"` or as text in mode `"r"`. Text is UTF-8 by default.
+
+        The file keeps reading the version that it opened, even if someone replaces the object.
+        """
         path, mode = as_path(path, "path"), as_str(mode, "mode")
         if mode not in ("rb", "r", "rt"):
             raise InvalidArgumentError(f"mode '{mode}' is not 'rb' or 'r'; a branch also takes 'wb', 'w', 'xb' and 'x'")
@@ -141,14 +162,22 @@ class Ref:
     def download(
         self, path: PathLike, local: PathLike, *, parallel: int | None = None, progress: OnProgress | None = None
     ) -> Progress:
-        """Saves an object as a file, or the objects of a directory in a folder. Files that exist are replaced."""
+        """Saves an object as the file `local`, or the objects of a directory in the folder `local`.
+
+        It replaces files that exist. `parallel` sets how many files are transferred at once. `progress` is called as
+        the download advances, and the result has the final counts.
+        """
         path, folder = as_path(path, "path"), Path(as_local_path(local, "local"))
         parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
         progress = as_function(progress, "progress")
         return _folders.download(self._place, path, folder, parallel, progress)
 
     def log(self, *, paths: Paths = (), first_parent: bool = False) -> Iterator[Commit]:
-        """Yields the history, newest first, or only the commits that changed some objects or directories."""
+        """Yields the commits in this ref's history, newest first.
+
+        With `paths`, it yields only the commits that changed these objects or directories. With `first_parent=True`, it
+        does not enter the branches that were merged.
+        """
         named = as_list(as_path, paths, "paths")
         # A name can be an object in some commits, and a directory in others.
         prefixes = [_listing.directory(path) for path in named]
@@ -162,9 +191,12 @@ class Ref:
         return self._log(request, named)
 
     def diff(self, other: RefLike, prefix: PathLike = "", *, merge: bool = False) -> Iterator[Change]:
-        """Yields the changes from this ref's commit to the other's. With `merge`, from their merge base to the other's.
+        """Yields the changes under `prefix` that lead from this ref's commit to the commit of `other`.
 
-        A branch stands for its head, with a warning if it has uncommitted changes. `other="main$"` includes those.
+        With `merge=True`, the comparison starts at the merge base of the two, as in `git diff A...B`.
+
+        A branch stands for its head, and you get a warning if it has uncommitted changes. To include the uncommitted
+        changes of `other`, add `$` to its name, as in `"main$"`.
         """
         right = replace(self._place, reference=name_of(other, "other", self._place.repository))
         return _diffs.between(self._place, right, as_prefix(prefix, "prefix"), as_bool(merge, "merge"))
@@ -187,11 +219,17 @@ class Ref:
         max_bytes: int | None = None,
         progress: OnRowProgress | None = None,
     ) -> RowDiff:
-        """Compares the rows of a file, a directory or a table, in the two states that `diff` compares.
+        """Compares the rows of a file, a directory or a table. See docs/guides/row-diffs.md.
 
-        `key` names the columns that identify a row. Text is UTF-8, or what its byte order mark or `encoding` says.
-        The other options for text are detected unless they are given. At a limit, the result's `not_compared` says
-        what is missing. An exception from `progress` ends the work on the server.
+        * `other` and `merge` choose the two versions, as in `diff`.
+        * `key` names the columns that identify a row.
+        * `examples` is how many rows the result shows for each kind of change. The default is 20.
+        * `format`, `delimiter`, `header`, `quoting` and `skip_lines` say how to read the files. The server detects
+          those that you leave out.
+        * `encoding` is the encoding of text. Without it, text is UTF-8 unless a byte order mark says otherwise.
+        * `max_seconds` and `max_bytes` end the comparison early. The result's `not_compared` then says what was left
+          out. The defaults are 600 seconds and no limit on bytes.
+        * `progress` is called as the comparison advances. If it raises an exception, the server stops comparing.
         """
         path, progress = as_path(path, "path"), as_function(progress, "progress")
         options = rows_pb2.ReadOptions(
@@ -258,6 +296,7 @@ class Ref:
 
 
 RefLike = Ref | Commit | str
+"""A `Ref`, a `Commit`, or a ref as a string, such as `"main"`, `"v1.0"`, `"main~2"` or a commit id."""
 
 
 def name_of(ref: RefLike, argument: str, repository: str) -> str:

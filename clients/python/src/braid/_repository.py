@@ -26,7 +26,7 @@ from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, secret_pb2, un
 
 
 class Repository(ErasureMethods):
-    """A repository by its name. `branch` and `ref` make no call, so they do not tell whether the ref exists."""
+    """A repository. You get one from `Client.repository` or `Client.create_repository`."""
 
     def __init__(self, connection: Connection, name: str) -> None:
         self.name = name
@@ -36,63 +36,73 @@ class Repository(ErasureMethods):
         return f"Repository('{self.name}')"
 
     def branch(self, name: str) -> Branch:
+        """Returns the branch with this name, without checking that it exists."""
         return Branch(self._place(as_str(name, "name")))
 
     def ref(self, ref: RefLike) -> Ref:
-        """Returns a tag, a commit or any other ref, for reading."""
+        """Returns a tag, a commit or any other ref, for reading. It does not check that the ref exists."""
         return Ref(self._place(name_of(ref, "ref", self.name)))
 
     def default_branch(self) -> Branch:
+        """Asks the server for the repository's default branch, and returns it."""
         request = repository_pb2.GetRepositoryRequest(repository=self.name)
         return self.branch(self._connection.rpc.call(request, repository_pb2.Repository).default_branch)
 
     def branches(self, prefix: str = "") -> Iterator[Branch]:
+        """Yields the branches whose names begin with `prefix`, sorted by name."""
         return (self.branch(details.name) for details in self.branch_details(prefix))
 
     def branch_details(self, prefix: str = "") -> Iterator[BranchDetails]:
-        """Yields the head and the last activity of each branch, by name."""
+        """Yields the name, the head and the last activity of the branches whose names begin with `prefix`."""
         request = ref_pb2.ListBranchesRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
         branches = in_order_of("name", self._connection.rpc, request, ref_pb2.ListBranchesResponse, "branches")
         return (details_of(branch) for branch in branches)
 
     def create_branch(self, name: str, source: RefLike | None = None) -> Branch:
-        """Creates a branch at a commit, by default at the head of the default branch."""
+        """Creates a branch at the commit of `source`. The default is the head of the default branch."""
         name = as_str(name, "name")
         start = name_of(self.default_branch() if source is None else source, "source", self.name)
         request = ref_pb2.CreateBranchRequest(repository=self.name, name=name, source=start)
         return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def delete_branch(self, name: str) -> None:
-        """Deletes a branch with its uncommitted changes. `restore_branch` brings back its commits."""
+        """Deletes a branch and its uncommitted changes. `restore_branch` can bring back its commits."""
         request = ref_pb2.DeleteBranchRequest(repository=self.name, branch=as_str(name, "name"))
         self._connection.rpc.call(request, ref_pb2.DeleteBranchResponse)
 
     def deleted_branches(self) -> Iterator[ReflogEntry]:
-        """Yields the last deletion of each branch that does not exist now, newest first."""
+        """Yields the reflog entry of the last deletion of each branch that you can try to restore, newest first."""
         return self._reflog(undo_pb2.ListReflogRequest(repository=self.name, deleted_branches=True))
 
     def restore_branch(self, name: str) -> Branch:
-        """Creates a deleted branch again at its last commit. Its uncommitted changes do not come back."""
+        """Creates a deleted branch again, at its last commit. Its uncommitted changes do not come back."""
         request = undo_pb2.RestoreBranchRequest(repository=self.name, branch=as_str(name, "name"))
         return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def tags(self, prefix: str = "") -> Iterator[Ref]:
+        """Yields the tags whose names begin with `prefix`, sorted by name."""
         request = ref_pb2.ListTagsRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
         tags = in_order_of("name", self._connection.rpc, request, ref_pb2.ListTagsResponse, "tags")
         return (self.ref(tag.name) for tag in tags)
 
     def create_tag(self, name: str, source: RefLike) -> Ref:
+        """Creates a tag for the commit of `source`."""
         request = ref_pb2.CreateTagRequest(
             repository=self.name, name=as_str(name, "name"), reference=name_of(source, "source", self.name)
         )
         return self.ref(self._connection.rpc.call(request, ref_pb2.Tag).name)
 
     def delete_tag(self, name: str) -> None:
+        """Deletes a tag."""
         request = ref_pb2.DeleteTagRequest(repository=self.name, tag=as_str(name, "name"))
         self._connection.rpc.call(request, ref_pb2.DeleteTagResponse)
 
     def reflog(self, ref: Ref | str | None = None, *, hidden: bool = False) -> Iterator[ReflogEntry]:
-        """Yields the changes of all branches and tags, or of one, which may be deleted. The newest comes first."""
+        """Yields every creation, move and deletion of a branch or a tag, newest first.
+
+        `ref` selects one branch or tag, which may have been deleted. `hidden=True` includes hidden branches, such
+        as those of transactions.
+        """
         name = None if ref is None else name_of(ref, "ref", self.name)
         request = undo_pb2.ListReflogRequest(repository=self.name, name=name, include_hidden=as_bool(hidden, "hidden"))
         return self._reflog(request)
@@ -100,7 +110,7 @@ class Repository(ErasureMethods):
     def create_pull_request(
         self, source: Branch | str, destination: Branch | str | None = None, *, title: str, description: str = ""
     ) -> PullRequest:
-        """Proposes to merge one branch into another, by default into the default branch."""
+        """Opens a pull request to merge the branch `source` into `destination`, or else into the default branch."""
         request = pull_pb2.CreatePullRequestRequest(
             repository=self.name,
             source=name_of(source, "source", self.name),
@@ -113,50 +123,63 @@ class Repository(ErasureMethods):
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
     def pull_request(self, id: int | str) -> PullRequest:
-        """Reads the present state of the pull request with this number or id."""
+        """Returns the current state of the pull request with this number or id."""
         name = str(id) if isinstance(id, Integral) else as_str(id, "id", "the number or the id of a pull request")
         request = pull_pb2.GetPullRequestRequest(repository=self.name, id=name)
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
     def pull_requests(self, status: Selection = "open") -> Iterator[PullRequest]:
-        """Yields pull requests, newest first. The closed ones include those that were merged."""
+        """Yields the pull requests with this status, newest first. `"closed"` includes those that were merged."""
         request = pull_pb2.ListPullRequestsRequest(repository=self.name, filter=filter_of(status))
         pulls = in_order_of("id", self._connection.rpc, request, pull_pb2.ListPullRequestsResponse, "pull_requests")
         return (self._pull_request(pull) for pull in pulls)
 
     def secrets(self) -> list[Secret]:
-        """Lists the secrets and the server's variables that its hooks get. No call returns a value."""
+        """Lists the secrets and the server's variables that this repository's hooks can use, without their values."""
         return [secret_of(secret) for secret in self._secrets().secrets]
 
     def set_secret(self, name: str, value: str) -> None:
-        """Stores a secret, or replaces its value. A hook names it as `{{ ENV.NAME }}`."""
+        """Stores a secret for hooks, or replaces its value. A hook refers to it as `{{ ENV.NAME }}`.
+
+        If the response is lost, the call does not retry. It raises an error that has `may_have_happened` set.
+        """
         request = secret_pb2.SetSecretRequest(
             repository=self.name, name=as_str(name, "name"), value=as_str(value, "value")
         )
         self._connection.rpc.change_once(request, secret_pb2.Secrets)
 
     def delete_secret(self, name: str) -> None:
+        """Deletes a stored secret."""
         request = secret_pb2.DeleteSecretRequest(repository=self.name, name=as_str(name, "name"))
         self._connection.rpc.change_once(request, secret_pb2.Secrets)
 
     def allowed_hosts(self) -> list[AllowedHost]:
-        """Lists the hosts that its hooks can reach."""
+        """Lists the hosts that this repository's hooks can reach."""
         return [AllowedHost(host.name, host.source) for host in self._secrets().hosts]
 
     def bind_host(self, host: str) -> None:
-        """Gives it one of the server's allowed hosts. Repositories that the host is not bound to lose it."""
+        """Binds one of the server's allowed hosts to this repository. This is a call for administrators.
+
+        From then on, only repositories to which the host is bound can reach it. See docs/guides/hooks.md. If the
+        response is lost, the call does not retry. It raises an error that has `may_have_happened` set.
+        """
         self._change_host("bind", host)
 
     def unbind_host(self, host: str) -> None:
-        """Takes a bound host from it. That does not make the host server-wide again."""
+        """Stops this repository from reaching a bound host. The host does not become available to all repositories."""
         self._change_host("unbind", host)
 
     def watch(
         self, start: str = "latest", *, refs: Sequence[Ref | str] = (), prefix: PathLike = "", until_now: bool = False
     ) -> Iterator[Event]:
-        """Returns the events from `latest`, `earliest`, `snapshot` or the position of an event.
+        """Yields the events of the change feed, and waits for new ones. See docs/guides/change-feed.md.
 
-        `latest` is the time of this call. After a broken connection it goes on at the last position.
+        * `start` is `"latest"`, `"earliest"`, `"snapshot"` or the `position` of an event. `"latest"` means the time of
+          this call.
+        * `refs` selects branches and tags, and `prefix` selects paths.
+        * With `until_now=True`, the iterator ends after the changes that were made before this call.
+
+        After a broken connection, the iterator continues from its last position.
         """
         wanted = as_prefix(prefix, "prefix")
         names = as_list(partial(name_of, repository=self.name), [refs] if isinstance(refs, Ref) else refs, "refs")

@@ -11,69 +11,70 @@ from braid.v1 import rows_pb2
 
 @dataclass(frozen=True)
 class ColumnSummary:
-    """A column on one side. `kind` is its type. `min` and `max` are text, and are empty if they are not known."""
+    """A column in one of the two compared versions."""
 
     name: str
     kind: str
+    """The column's type."""
     nulls: int | None
     min: str
+    """The least value as text, or empty if it is not known."""
     max: str
+    """The greatest value as text, or empty if it is not known."""
 
 
 @dataclass(frozen=True)
 class ColumnDiff:
-    """A column on both sides. `before` is None if it was added, and `after` if it was removed.
-
-    `respelled_cells` is how many of the changed cells differ only in spelling.
-    """
+    """A column in both versions. `before` is `None` for an added column, and `after` for a removed one."""
 
     before: ColumnSummary | None
     after: ColumnSummary | None
     is_key: bool
     changed_cells: int
     respelled_cells: int = 0
+    """How many of the changed cells differ only in spelling, such as `4.50` and `4.5`."""
 
 
 @dataclass(frozen=True)
 class RowChange:
-    """A row that differs. Each side has its cells as text by column, and `changed` names the columns that differ.
-
-    `respelled` names those of them that differ only in spelling.
-    """
+    """A row that differs. `before` and `after` map the names of its columns to its cells, as text."""
 
     before: Mapping[str, str | None] | None
     after: Mapping[str, str | None] | None
     changed: tuple[str, ...]
+    """The columns that differ."""
     respelled: tuple[str, ...] = ()
+    """The changed columns that differ only in spelling."""
 
 
 @dataclass(frozen=True)
 class RowSource:
-    """One side of a diff, with the files that were not skipped and the rows that were read of them."""
+    """One of the two compared versions."""
 
     format: str
     files: int
+    """How many files were compared. Files that both versions have are skipped."""
     rows: int
+    """How many rows were read from those files."""
 
 
 @dataclass(frozen=True)
 class RowDiffProgress:
-    """How far a diff has come: the rows of its current pass over the files, and the bytes of all passes."""
+    """The progress of `Ref.diff_rows`, which may read the files in several passes."""
 
     pass_number: int
     rows: int
+    """The rows that the current pass has read."""
     bytes_read: int
+    """The bytes that all passes have read."""
 
 
 @dataclass(frozen=True)
 class RowDiff:
-    """How the rows of two sides differ. Counts and statistics leave out the files that both sides have.
-
-    `respelled` is how many of the changed rows differ only in spelling, such as `4.50` and `4.5`.
-    `respelled_pairs` is how many of the removed rows are among the added ones in another spelling.
-    """
+    """How the rows of two versions differ. The counts and statistics leave out files that both versions have."""
 
     differs: bool
+    """Whether a row or a column was found to differ."""
     added: int
     removed: int
     changed: int
@@ -82,22 +83,29 @@ class RowDiff:
     after: RowSource | None
     columns: tuple[ColumnDiff, ...]
     reordered: bool
+    """Whether the columns are in another order."""
     examples: tuple[RowChange, ...]
     other_differences: tuple[str, ...]
+    """Sentences about differences outside the cells, such as order, encoding and compression."""
     not_compared: tuple[str, ...]
+    """Sentences about what was not compared. If there are any, more may differ than the result shows."""
     notes: tuple[str, ...]
+    """Sentences about how the files were read."""
     skipped_files: int
     bytes_read: int
     respelled: int = 0
+    """How many of the changed rows differ only in spelling, such as `4.50` and `4.5`."""
     respelled_pairs: int = 0
+    """How many of the removed rows were added again in another spelling."""
 
     @property
     def is_same(self) -> bool:
-        """Whether all was compared, and rows and columns are the same."""
+        """Whether everything was compared, and all rows and columns are the same."""
         return not self.differs and not self.not_compared
 
 
 OnRowProgress = Callable[[RowDiffProgress], object]
+"""A function that receives the progress of `Ref.diff_rows`."""
 
 
 def diff_rows(rpc: Rpc, request: rows_pb2.DiffRowsRequest, progress: OnRowProgress | None) -> RowDiff:

@@ -27,7 +27,7 @@ Found = object_pb2.Download | search_pb2.SearchHit
 
 
 class Sample(NamedTuple):
-    """An object of a data set. PyTorch's loader makes a batch of each field."""
+    """One object of a dataset. PyTorch's `DataLoader` makes a batch of each of the three fields."""
 
     path: str
     data: bytes

@@ -9,21 +9,26 @@ from braid.v1 import secret_pb2
 
 @dataclass(frozen=True)
 class Secret:
-    """A secret or a server's variable, without its value. `source` is `stored`, `bound`, `unbound` or `server-wide`."""
+    """A secret or a variable of the server, without its value."""
 
     name: str
     source: str
-    # Who has set a stored secret, and when.
+    """`stored` for a secret. A variable is `bound` to this repository, `server-wide`, or `unbound` if only
+    administrators' hooks get it.
+    """
     user: str | None
+    """Who set a stored secret."""
     set_at: datetime | None
+    """When a stored secret was set."""
 
 
 @dataclass(frozen=True)
 class AllowedHost:
-    """A host that hooks can reach. `source` is `bound` or `server-wide`."""
+    """A host that hooks can reach."""
 
     name: str
     source: str
+    """`bound` if the host is bound to this repository, or `server-wide`."""
 
 
 def secret_of(secret: secret_pb2.SecretInfo) -> Secret:

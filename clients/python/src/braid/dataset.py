@@ -32,14 +32,26 @@ _WITH_WORKERS = "use torchdata's StatefulDataLoader, or checkpoint() and resume(
 
 
 class Dataset:
-    """The objects of a commit, each once an epoch, split over ranks and over the workers of a loader.
+    """An iterable dataset of the objects in one commit, for PyTorch's `DataLoader`. It also works without PyTorch.
 
-    `ref` is a `Ref`, or an address like `braid://lake/v1/train`.
+    Each epoch yields every object once, divided among the ranks and the loader's workers. The rules for shuffling and
+    resuming are in docs/reference/python.md.
 
-    It yields a `Sample` for each object, or what `transform` makes of that. `rank` and `world_size` are by default
-    those of `torch.distributed`, or else the variables RANK and WORLD_SIZE. If the ranks cannot have equal numbers of
-    samples, `remainder` says whether to keep it so, to drop some samples or to repeat some. Each worker shuffles
-    `window` samples at a time, and reads `parallel` at once.
+    * `ref` is a `Ref`, or an address such as `braid://lake/v1/train`. The dataset resolves it to a commit once.
+    * `prefix` and `query` select objects, as in `Ref.find`.
+    * `transform` is called with each `Sample` in the loader's worker, and the dataset yields its result. Without it,
+      the dataset yields the samples, and all samples of a batch need the same metadata keys.
+    * `shuffle` and `seed` set the order. It also depends on the epoch, and on the numbers of ranks and workers. All
+      ranks need the same seed.
+    * `rank` and `world_size` choose this process's share. By default they come from `torch.distributed`, or else from
+      the variables `RANK` and `WORLD_SIZE`. If neither is set yet, the dataset looks again when you use it.
+    * `remainder` applies if the samples cannot be divided equally. With `"keep"`, some ranks get one more sample, and
+      you get a warning. DDP needs equal shares, so use `"drop"` to leave out some samples, or `"repeat"` to yield some
+      twice.
+    * `window` is how many samples each worker shuffles at a time. Each takes about 1 KB of memory.
+    * `parallel` is how many requests each worker sends at once. A worker prefetches 4 to 16 times as many samples, up
+      to 256 MiB.
+    * With `cached=True`, the dataset reads from the cluster's data cache if there is one.
     """
 
     def __init__(
@@ -86,15 +98,16 @@ class Dataset:
 
     @property
     def commit(self) -> str:
-        """The id of the commit that it reads."""
+        """The id of the commit that the dataset reads."""
         return self._selection.commit
 
     @property
     def epoch(self) -> int:
+        """The current epoch, which `set_epoch` and `resume` set."""
         return int(self._shared.values[_EPOCH])
 
     def set_epoch(self, epoch: int) -> None:
-        """Chooses the order of the next iteration."""
+        """Sets the epoch, which determines the order of the next iteration. Call it before each epoch."""
         epoch = as_int(epoch, "epoch")
         # Accelerate calls this in every process, whereas only the first may read. So all of them get the error.
         self._check_not_split_again()
@@ -122,9 +135,9 @@ class Dataset:
         return self._iterate(self._cursor, worker, workers)
 
     def checkpoint(self, batches: int, loader: Any = None) -> dict[str, Any]:
-        """Returns the position after the current iteration of `loader` has delivered so many batches.
+        """Returns the position after `batches` batches of the current iteration of `loader`, for `resume`.
 
-        Without a loader, a batch is one sample. The position is plain data, and the same for all ranks.
+        Without a loader, each sample counts as a batch. The position is plain data, and is the same on all ranks.
         """
         batches = as_count(batches, "batches")
         if not getattr(loader, "in_order", True):
@@ -141,9 +154,9 @@ class Dataset:
         return self._identity() | self._start(workers).after(latest).as_data()
 
     def resume(self, checkpoint: Mapping[str, Any]) -> None:
-        """Sets the checkpoint's epoch, and leaves out the samples that were delivered until the rest has been read.
+        """Continues from a result of `checkpoint`: it sets that epoch, and skips the samples that were already used.
 
-        The numbers of ranks and workers may differ from the checkpoint's.
+        The numbers of ranks and workers may differ from those at the time of the checkpoint.
         """
         _check_saved(checkpoint, "checkpoint", "checkpoint()")
         if "delivered" in checkpoint:
@@ -163,7 +176,10 @@ class Dataset:
         shared[_IS_IN_WORKERS] = shared[_IS_FROM_STATE] = False
 
     def state_dict(self) -> dict[str, Any]:
-        """Returns the position of this process's iteration. torchdata's `StatefulDataLoader` asks each worker."""
+        """Returns the position of this process's iteration, for `load_state_dict`.
+
+        If your loader has workers, use torchdata's `StatefulDataLoader`, which calls this method in each worker.
+        """
         worker = _ranks.worker()
         if self._shared.values[_IS_IN_WORKERS] and not worker and not self._loaded:
             raise InvalidArgumentError(f"only the loader's workers know their state: {_WITH_WORKERS}")
@@ -171,7 +187,10 @@ class Dataset:
         return self._identity() | cursor.start.as_data() | {"delivered": cursor.delivered}
 
     def load_state_dict(self, state: Mapping[str, Any]) -> None:
-        """Makes the next iteration continue that of the state. Sets `epoch`, unless `set_epoch` has been called."""
+        """Makes the next iteration continue from a result of `state_dict`.
+
+        It also sets `epoch`, unless you have called `set_epoch`.
+        """
         _check_saved(state, "state", "state_dict()")
         if "delivered" not in state:
             raise InvalidArgumentError("this is no result of state_dict(): pass a checkpoint to resume()")

@@ -6,10 +6,12 @@ _ERRNOS = {FileNotFoundError: errno.ENOENT, FileExistsError: errno.EEXIST, Permi
 
 
 class BraidError(OSError):
-    """A failure of a call or a transfer.
+    """The base class of all errors of this package.
 
-    `code` and `reason` are those of docs/reference/grpc.md, and `subject` is the name or path at fault. If
-    `may_have_happened` is set, a change may have been made although it failed.
+    * `code` and `reason` identify the error. They are listed in docs/reference/grpc.md.
+    * `subject` is the name or the path that the error is about.
+    * `retryable` says whether the same call may succeed later.
+    * `may_have_happened` is true if the change may have been made although the call failed.
     """
 
     code = "internal"
@@ -40,19 +42,19 @@ class InvalidArgumentError(BraidError, ValueError):
 
 
 class ArgumentTypeError(InvalidArgumentError, TypeError):
-    """An argument has a type that the method does not take. `subject` is its name."""
+    """An argument has the wrong type, such as a number in `metadata`. `subject` is the name of the argument."""
 
 
 class NotFoundError(BraidError, FileNotFoundError):
-    """There is no such repository, ref or object."""
+    """The repository, the ref or the object does not exist."""
 
     code = "object_not_found"
 
 
 class MissingRefError(BraidError):
-    """A path of the fsspec file system is in a ref or a repository that does not exist.
+    """An fsspec path is inside a ref or a repository that does not exist.
 
-    It is no `FileNotFoundError`, which libraries take for a file that was never written.
+    This is not a `FileNotFoundError`, because libraries would take that for a file that was never written.
     """
 
     code = "ref_not_found"
@@ -71,13 +73,13 @@ class UnauthenticatedError(BraidError, PermissionError):
 
 
 class PermissionDeniedError(BraidError, PermissionError):
-    """A right is missing, or the branch is protected."""
+    """You lack a permission, or the branch is protected."""
 
     code = "permission_denied"
 
 
 class PreconditionFailedError(BraidError):
-    """A condition or a required check does not hold, or the state does not allow the change."""
+    """A condition or a required check has failed, or the current state does not allow the change."""
 
     code = "precondition_failed"
 
@@ -89,33 +91,33 @@ class NothingToDoError(PreconditionFailedError):
 
 
 class UnexpectedStateError(PreconditionFailedError):
-    """The state is not as a commit, a merge or the plan of an erasure expects. Nothing was changed."""
+    """A ref, the uncommitted changes or the plan of an erasure are not as you expected. Nothing was changed."""
 
 
 class LegalHoldError(PreconditionFailedError):
-    """A legal hold on a path forbids the erasure."""
+    """A legal hold forbids the erasure or the deletion."""
 
 
 class ConflictError(BraidError):
-    """Something else changed the same thing meanwhile."""
+    """Someone else made a conflicting change, or changed what you were reading or uploading."""
 
     code = "conflict"
 
 
 class MergeConflictError(ConflictError):
-    """Both sides of a merge changed a path."""
+    """The merge has conflicts. `Branch.conflicts` lists them, and `prefer`, `take` or `keys` can resolve them."""
 
     code = "merge_conflict"
 
 
 class ExpiredError(BraidError):
-    """A snapshot or a position in the change feed is too old."""
+    """A position in the change feed is too old, or a listing could not continue because its snapshot has expired."""
 
     code = "snapshot_expired"
 
 
 class UnavailableError(BraidError):
-    """The server or the object store did not answer."""
+    """The server or the object store did not answer any attempt."""
 
     code = "unavailable"
 
@@ -133,15 +135,16 @@ class CorruptError(BraidError):
 
 
 class ErasedError(BraidError):
-    """The object's data was erased. The message says when, and by which receipt.
+    """The object's data was erased. The message says when, and names the receipt.
 
-    It is no `FileNotFoundError`, which libraries take for a file that was never written.
+    The download of a directory raises it after saving all other files. A dataset raises it when it reaches the object.
+    This is not a `FileNotFoundError`, because libraries would take that for a file that was never written.
     """
 
     code = "data_not_found"
 
 
 class UnsupportedError(BraidError, NotImplementedError):
-    """The server or this package cannot do that."""
+    """This package lacks the feature, or the server does not know the call and must be upgraded."""
 
     code = "unimplemented"
