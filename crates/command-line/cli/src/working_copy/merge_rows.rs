@@ -153,7 +153,7 @@ impl WorkingCopy {
             let content_type = entries.get(&path).map_or("", |entry| entry.content_type.as_str());
             match (choose_format(&path, content_type), key) {
                 (Some(format), Ok(key)) => {
-                    files.push(KeyedFile { path, object, key, format, stamp, version })
+                    files.push(KeyedFile { path, object, key, format, stamp, version });
                 }
                 (Some(_), Err(reason)) => {
                     plan.withdraw(&path);
@@ -268,7 +268,7 @@ impl Plan {
                 rows.conflicts = first.into_iter().map(convert_conflict).collect();
             }
             Err(TransferError::File(cause)) => {
-                rows.reason = format!("this file cannot be merged by rows: {cause}")
+                rows.reason = format!("this file cannot be merged by rows: {cause}");
             }
             Err(TransferError::All(failure)) => return Err(failure),
         }
