@@ -5,6 +5,7 @@ import os
 from dataclasses import dataclass, replace
 
 from harness import Failure, counts, setting
+from harness.cluster import shared_store
 
 CLIENTS_PER_NODE = 16
 FILES_PER_DIRECTORY = 100
@@ -23,6 +24,10 @@ class Settings:
     pd: str
     kv_options: str
     node_options: str
+    # `tikv` or `postgres`.
+    store: str = "tikv"
+    # Whether fillers keep the cores busy while nodes have a quota.
+    fill: bool = True
 
     @staticmethod
     def from_environment() -> Settings:
@@ -41,6 +46,8 @@ class Settings:
             pd=os.environ.get("PD", ""),
             kv_options=os.environ.get("KV_OPTIONS", ""),
             node_options=os.environ.get("NODE_OPTIONS", ""),
+            store=shared_store(),
+            fill=os.environ.get("FILL") != "0",
         )
 
 
@@ -117,7 +124,8 @@ def comparison(part: str, settings: Settings, has_before: bool) -> list[Cell]:
 
 def selected(settings: Settings) -> list[Cell]:
     """Returns the cells to measure, in order."""
-    known = [*COMPARISONS, *CURVES]
+    # The comparisons count the calls and conflicts of TiKV.
+    known = [*(COMPARISONS if settings.store == "tikv" else []), *CURVES]
     parts = os.environ.get("PARTS", "").replace("curves", " ".join(CURVES)).split() or known
     if unknown := [part for part in parts if part not in known]:
         raise Failure(f"PARTS has '{unknown[0]}', but there are only: curves {' '.join(known)}")

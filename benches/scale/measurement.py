@@ -3,6 +3,7 @@
 import math
 import os
 import string
+import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
@@ -15,6 +16,8 @@ from results import Result
 
 READS = ["KvGet", "KvBatchGet", "KvScan"]
 WRITES = ["KvPrewrite", "KvCommit", "KvPessimisticLock", "KvBatchRollback", "KVPessimisticRollback"]
+# A filler ends with the benchmark, even if that is killed.
+FILLER = "import os\nwhile os.getppid() == {parent}: pass"
 
 
 def measure(cell: Cell, settings: Settings) -> Result:
@@ -24,6 +27,7 @@ def measure(cell: Cell, settings: Settings) -> Result:
         cluster = stack.enter_context(Cluster(program("BEFORE" if cell.variant == "before" else "BRAID")))
         processes, nodes = start(cluster, cell, settings, rendezvous.address)
         rendezvous.accept(processes["generators"])
+        processes["fillers"] = start_fillers(cluster, quotas) if quotas and settings.fill else []
         # The first turn is the warm-up.
         rendezvous.run_until("begin")
         rendezvous.run_until("begin")
@@ -56,9 +60,9 @@ def measure(cell: Cell, settings: Settings) -> Result:
         quota=quota,
         node_cores=cores["nodes"],
         generator_cores=cores["generators"],
-        tikv_cores=sum(cores["tikv"]),
+        database_cores=sum(cores["database"]),
         s3_cores=sum(cores["s3"]),
-        idle=idle_cores / machine,
+        idle=(idle_cores + sum(cores["fillers"])) / machine,
         other_cores=max(0, machine - idle_cores - sum(map(sum, cores.values()))),
         counters=counted,
     )
@@ -70,10 +74,7 @@ def start(
     """Starts the stores, the nodes and a generator for each node. Returns all of them by role, and the nodes."""
     # A node that starts under a quota of up to one core has one thread too.
     cluster.variables["TOKIO_WORKER_THREADS"] = "1"
-    # Each key begins with `B` and the letter of its table.
-    options = [f"--split-at=B{table}" for table in string.ascii_letters]
-    options += ["--balance-leaders", f"--delay-ms={settings.delay_ms}", f"--pd-delay-ms={settings.delay_ms}"]
-    tikv, s3 = cluster.tikv(*options), cluster.s3(latency_ms=settings.s3_latency_ms)
+    database, s3 = start_database(cluster, cell, settings), cluster.s3(latency_ms=settings.s3_latency_ms)
     address = cluster.variables["BRAID_KV"]
     if cell.variant == "batch-commands" and "batch-commands=on" not in address:
         cluster.variables["BRAID_KV"] = with_settings(address, "batch-commands=on")
@@ -87,7 +88,32 @@ def start(
     cluster.variables |= {"SSL_CERT_FILE": os.devnull, "SSL_CERT_DIR": ""}
     command = generator_command(cell, rendezvous)
     generators = [cluster.start(f"load-{node.name}", [*command, f"--target=grpc://{node.grpc}"]) for node in nodes]
-    return {"nodes": [*nodes], "generators": generators, "tikv": [tikv] if tikv else [], "s3": [s3]}, nodes
+    return {"nodes": [*nodes], "generators": generators, "database": database, "s3": [s3]}, nodes
+
+
+def start_database(cluster: Cluster, cell: Cell, settings: Settings) -> list[Process]:
+    """Returns the process of PostgreSQL or of the TiKV mock, and none for a real TiKV."""
+    if settings.store == "postgres":
+        return [cluster.postgres(max_connections=100 + 10 * cell.nodes).process]
+    # Each key begins with `B` and the letter of its table.
+    options = [f"--split-at=B{table}" for table in string.ascii_letters]
+    options += ["--balance-leaders", f"--delay-ms={settings.delay_ms}", f"--pd-delay-ms={settings.delay_ms}"]
+    mock = cluster.tikv(*options)
+    return [mock] if mock else []
+
+
+def start_fillers(cluster: Cluster, quotas: CpuQuotas) -> list[Process]:
+    """Starts a process on each core that takes only the time that no other process wants.
+
+    A call costs more CPU time on a mostly idle machine. Without fillers, that slows a single node more than eight.
+    """
+    fillers = []
+    for core in os.sched_getaffinity(0):
+        filler = cluster.start(f"filler{core}", [sys.executable, "-c", FILLER.format(parent=os.getpid())])
+        os.sched_setaffinity(filler.pid, {core})
+        quotas.add_idle(filler.pid)
+        fillers.append(filler)
+    return fillers
 
 
 def generator_command(cell: Cell, rendezvous: str) -> list[str]:

@@ -32,7 +32,8 @@ class Report:
         self.failures = saved["failures"]
 
     def summary(self) -> str:
-        parts = [tables.curves(self.results), tables.comparisons(self.results), *capacity.plan(self.results)]
+        plan = capacity.plan(self.results) if self.settings.store == "tikv" else []
+        parts = [tables.curves(self.results), tables.comparisons(self.results), *plan]
         return "\n\n".join([*filter(None, parts), *self.failures])
 
     def save(self) -> None:

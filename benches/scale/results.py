@@ -21,9 +21,9 @@ class Result:
     quota: float | None
     node_cores: list[float]
     generator_cores: list[float]
-    tikv_cores: float
+    database_cores: float
     s3_cores: float
-    # The idle share of the machine, and the cores that all other programs and the hypervisor took.
+    # The share of the machine that was idle or ran fillers, and the cores that other programs and the hypervisor took.
     idle: float
     other_cores: float
     # The growth of the nodes' counters, by the names in `measurement.counters`.
@@ -56,7 +56,7 @@ class Result:
         causes = {
             "errors": self.failed > 0,
             "generator": max(self.generator_cores) >= SATURATED,
-            "TiKV mock": self.tikv_cores >= SATURATED,
+            "database": self.database_cores >= SATURATED,
             "S3": self.s3_cores >= SATURATED,
             "machine": self.idle < LEAST_IDLE,
             "nodes": (self.quota_use if self.quota else max(self.node_cores)) >= SATURATED,

@@ -6,7 +6,7 @@ from cells import COMPARISONS, CURVES, Settings
 from results import Result, medians, speedups
 
 CELL_HEADER = [
-    *["cell", "calls/s", "CPU ms per call", "quota used", "generators", "TiKV mock", "S3", "other programs"],
+    *["cell", "calls/s", "CPU ms per call", "quota used", "generators", "database", "S3", "other programs"],
     *["machine idle", "TiKV calls per call", "conflicts", "limit"],
 ]
 
@@ -30,10 +30,15 @@ def table(header: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
 
 
 def conditions(settings: Settings) -> str:
-    mock = f"The TiKV mock has a region for each table, and delays calls and timestamps by {settings.delay_ms} ms."
+    if settings.store == "postgres":
+        store = "PostgreSQL has its default settings. Its calls and conflicts are not counted."
+    elif settings.pd:
+        store = f"TiKV is at {settings.pd}."
+    else:
+        store = f"The TiKV mock has a region for each table, and delays calls and timestamps by {settings.delay_ms} ms."
     return (
         f"On the curves, each node has {settings.quota_percent:g} % of a core, in periods of {settings.period_ms:g} ms."
-        f"\n{f'TiKV is at {settings.pd}.' if settings.pd else mock} S3 has {settings.s3_latency_ms} ms of latency."
+        f"\n{store} S3 has {settings.s3_latency_ms} ms of latency."
         "\nThe CPU use of generators, stores and other programs is in cores."
     )
 
@@ -44,7 +49,7 @@ def cell_row(result: Result) -> list[str]:
         number(result.rate),
         f"{result.cpu_ms:.3f}",
         percent(result.quota_use) if result.quota else "no quota",
-        *map(number, [sum(result.generator_cores), result.tikv_cores, result.s3_cores, result.other_cores]),
+        *map(number, [sum(result.generator_cores), result.database_cores, result.s3_cores, result.other_cores]),
         percent(result.idle),
         number(result.per_call("reads") + result.per_call("writes")),
         percent(result.conflicts, 1),

@@ -34,7 +34,7 @@ class ScaleTest(unittest.TestCase):
         for limit, changes in {
             "errors": {"failed": 1},
             "generator": {"generator_cores": [0.1, 0.9]},
-            "TiKV mock": {"tikv_cores": 0.9},
+            "database": {"database_cores": 0.9},
             "S3": {"s3_cores": 0.9},
             "machine": {"idle": 0.05},
             "waiting": {"node_cores": [0.1, 0.02]},
@@ -53,6 +53,12 @@ class ScaleTest(unittest.TestCase):
         machines = capacity.plan([result(8, 1600), result(1, 400)])[1]
         for row in ["0.500 ms ÷ 5.6 cores | 143 | $33,400", "0.500 ÷ 100,000 | 8 |", "÷ 10,000 | 240 |"]:
             self.assertIn(row, machines)
+
+    def test_postgresql_has_no_plan_for_tikv(self):
+        for store, has_plan in [("tikv", True), ("postgres", False)]:
+            report = Report(self.folder, replace(SETTINGS, store=store))
+            report.results = [result(1, 400)]
+            self.assertEqual("TiKV stores" in report.summary(), has_plan)
 
     def test_a_failing_cell_loses_no_other(self):
         good = {1: result(1, 100), 4: result(4, 400)}
@@ -78,8 +84,11 @@ class ScaleTest(unittest.TestCase):
         ]:
             quotas = self.quotas(*controllers)
             quotas.add(pid)
+            quotas.add_idle(pid + 10)
             for cores, text in zip([0.06, None], expected, strict=True):
                 quotas.limit(cores)
                 self.assertEqual(next(self.folder.glob(f"*-{pid}/{file}")).read_text(), text)
+            [only] = self.folder.glob(f"*-{pid + 10}/cpu.*")
+            self.assertEqual((only.name, only.read_text()), ("cpu.idle", "1"))
         with self.assertRaisesRegex(Failure, "controller 'cpu'"):
             self.quotas("cpuset", "cpuacct")

@@ -93,6 +93,15 @@ class Postmaster(Process):
                     found.append(int(stat.parent.name))
         return found
 
+    def cpu_seconds(self) -> float:
+        """Returns the CPU time of all of PostgreSQL's processes, those that have ended included."""
+        self.check()
+        ticks = 0
+        for pid in [self.pid, *self.children()]:
+            with contextlib.suppress(OSError):
+                ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()[11:15]))
+        return ticks / os.sysconf("SC_CLK_TCK")
+
     def stop(self) -> int:
         """Ends the sessions and writes a checkpoint. SIGTERM would wait for the clients."""
         return self._end(signal.SIGINT)

@@ -25,6 +25,7 @@ class CpuQuotas:
             raise Failure(f"CPU quotas need root, and write access to {self.root}")
         self._period = round(period_ms * 1000)
         self._groups: list[Path] = []
+        self._limited: list[Path] = []
 
     def __enter__(self) -> "CpuQuotas":
         return self
@@ -35,15 +36,23 @@ class CpuQuotas:
 
     def add(self, pid: int) -> None:
         """Moves a process into a new cgroup, which has no limit yet."""
+        self._limited.append(self._move(pid))
+
+    def add_idle(self, pid: int) -> None:
+        """Lets a process run only while no other wants its core. `limit` does not apply to it. Needs Linux 5.15."""
+        (self._move(pid) / "cpu.idle").write_text("1")
+
+    def _move(self, pid: int) -> Path:
         group = self.root / f"braid-quota-{os.getpid()}-{pid}"
         group.mkdir()
         self._groups.append(group)
         (group / "cgroup.procs").write_text(str(pid))
+        return group
 
     def limit(self, cores: float | None) -> None:
         """Gives each process this share of a core. None lifts the limits."""
         quota = round(cores * self._period) if cores else None
-        for group in self._groups:
+        for group in self._limited:
             if self.version == 2:
                 (group / "cpu.max").write_text(f"{quota or 'max'} {self._period}")
             else:
