@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_client::{ClientConfig, Credentials};
-use braid_mount::{MountLimits, MountResources};
+use braid_mount::{MountLimits, MountResources, describe_local_failure};
 use braid_types::{Clock, Code, Error, Random, Result};
 use tokio::net::UnixListener;
 use tokio_stream::wrappers::UnixListenerStream;
@@ -68,11 +68,6 @@ pub struct Driver {
     socket: PathBuf,
 }
 
-fn describe_failure(what: &str, path: &Path, error: &io::Error) -> Error {
-    let path = path.display().to_string();
-    Error::new(Code::InvalidArgument, &path, format!("cannot {what} '{path}': {error}"))
-}
-
 impl Driver {
     /// Reads the records of earlier runs, and opens the socket.
     ///
@@ -97,8 +92,9 @@ impl Driver {
         let (socket, config) = (registry.join(name_socket(&config.name)), Arc::new(config));
         let volumes = Records::open(&folder)
             .and_then(|records| Volumes::recover(Arc::clone(&config), resources, records))
-            .map_err(|error| describe_failure("keep records in", &folder, &error))?;
-        let listener = listen(&socket).map_err(|error| describe_failure("listen on", &socket, &error))?;
+            .map_err(|error| describe_local_failure(&folder, "keep records in", &error))?;
+        let listener =
+            listen(&socket).map_err(|error| describe_local_failure(&socket, "listen on", &error))?;
         Ok(Self { plugin: Plugin { config, volumes: Arc::new(volumes) }, listener, socket })
     }
 
@@ -121,7 +117,7 @@ impl Driver {
             served = served => served.map_err(io::Error::other),
             () = stop => fs::remove_file(&self.socket),
         };
-        ended.map_err(|error| describe_failure("serve", &self.socket, &error))
+        ended.map_err(|error| describe_local_failure(&self.socket, "serve", &error))
     }
 }
 

@@ -19,7 +19,7 @@ mod state;
 mod unmount;
 mod walk;
 
-pub use mount::{Mount, PreparedMount};
+pub use mount::{Mount, PreparedMount, describe_local_failure};
 pub use resources::{MountLimits, MountResources};
 pub use source::Source;
 pub use unmount::{unmount, unmount_all, unmount_if_dead};

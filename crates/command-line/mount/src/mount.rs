@@ -46,9 +46,10 @@ pub struct Mount {
     _inode_limiter: AbortOnDropHandle<()>,
 }
 
-pub(crate) fn describe_local_failure(folder: &Path, what: &str, error: &io::Error) -> Error {
-    let folder = folder.display().to_string();
-    Error::new(Code::InvalidArgument, &folder, format!("cannot {what} '{folder}': {error}"))
+/// Returns the error for an action on a local path that has failed. `what` names the action, as in `mount at`.
+pub fn describe_local_failure(path: &Path, what: &str, error: &io::Error) -> Error {
+    let path = path.display().to_string();
+    Error::new(Code::InvalidArgument, &path, format!("cannot {what} '{path}': {error}"))
 }
 
 impl PreparedMount {
