@@ -147,7 +147,16 @@ fn example(found: crate::RowChange) -> RowChange {
     example
 }
 
-// The choices and the conflicts of a merge.
+// The format, the choices and the conflicts of a merge.
+
+/// Returns the format of a file whose rows can be merged.
+pub fn find_row_format(path: &str, content_type: &str) -> Option<Format> {
+    match Kind::of(path, content_type) {
+        Kind::Csv => Some(Format::Csv(CsvOptions::default())),
+        Kind::JsonLines => Some(Format::JsonLines(CsvOptions::default())),
+        _ => None,
+    }
+}
 
 /// Returns the engine's name for a side.
 pub fn convert_side(side: MergeSide) -> crate::MergeSide {

@@ -9,6 +9,7 @@ use braid_catalog::extend::{
     TableStore,
 };
 use braid_objects::{ObjectError, PutOptions};
+use braid_preview::api::find_row_format;
 use braid_service::extend::{DataLocation, build_shutdown_error, may_block, store_error};
 use braid_tables::delta::table_name;
 use braid_tables::iceberg::{self, Metadata};
@@ -21,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::files::TableFiles;
 use crate::merging::Merging;
-use crate::rows::merge::{find_row_format, merge_file_rows};
+use crate::rows::merge::merge_file_rows;
 
 /// The list of garbage, beside the folders of tables, and its version.
 const GARBAGE: &str = "_braid/tables/garbage.json";

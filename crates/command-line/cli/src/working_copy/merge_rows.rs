@@ -7,8 +7,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_client::{ConflictChoice, RowChoice, RowConflicts};
-use braid_preview::api::{convert_choice, convert_conflict, convert_side};
-use braid_preview::{CsvOptions, Format, Kind, MergeOutcome, MergeSide, RowMerge};
+use braid_preview::api::{convert_choice, convert_conflict, convert_side, find_row_format};
+use braid_preview::{Format, MergeOutcome, MergeSide, RowMerge};
 use futures::future::join_all;
 
 use crate::console::Console;
@@ -140,7 +140,7 @@ impl WorkingCopy {
             let key = decisions.keys.columns_of(&object).or(named.filter(|_| of_repository.are_asked_for));
             let key = key.map(<[String]>::to_vec).ok_or(if named.is_some() { NOT_ASKED_FOR } else { NO_KEY });
             match key {
-                Err(_) if decisions.keys.is_empty() && choose_format(&path, "").is_none() => {}
+                Err(_) if decisions.keys.is_empty() && find_row_format(&path, "").is_none() => {}
                 Err(reason) if decisions.keys.is_empty() => plan.explain(&path, &object, reason, false),
                 key => candidates.push((path, object, key, stamp, version)),
             }
@@ -151,7 +151,7 @@ impl WorkingCopy {
         let mut files = Vec::new();
         for (path, object, key, stamp, version) in candidates {
             let content_type = entries.get(&path).map_or("", |entry| entry.content_type.as_str());
-            match (choose_format(&path, content_type), key) {
+            match (find_row_format(&path, content_type), key) {
                 (Some(format), Ok(key)) => {
                     files.push(KeyedFile { path, object, key, format, stamp, version });
                 }
@@ -275,14 +275,6 @@ impl Plan {
         self.conflicts.insert(path.clone());
         self.row_conflicts.insert(path, UnmergedFile { object: file.object.clone(), rows, is_missed: false });
         Ok(())
-    }
-}
-
-fn choose_format(path: &str, content_type: &str) -> Option<Format> {
-    match Kind::of(path, content_type) {
-        Kind::Csv => Some(Format::Csv(CsvOptions::default())),
-        Kind::JsonLines => Some(Format::JsonLines(CsvOptions::default())),
-        _ => None,
     }
 }
 

@@ -9,8 +9,8 @@ use braid_boxed::boxed;
 use braid_catalog::extend::{BaseVersion, FileVersions, MergedRows, RowMerge, RowOutcome};
 use braid_catalog::{MergeSide, Object, RowChoice};
 use braid_decoders::Ended;
-use braid_preview::api::{PASSES, convert_conflict};
-use braid_preview::{CsvOptions, Format, FromDecoder, Job, Kind, MergeJob, MergeOutcome, RowDecision};
+use braid_preview::api::{PASSES, convert_conflict, find_row_format};
+use braid_preview::{Format, FromDecoder, Job, MergeJob, MergeOutcome, RowDecision};
 use braid_service::Service;
 use braid_service::extend::write_derived_object;
 use braid_types::{Code, Entry, Error, Result, RowConflict};
@@ -39,15 +39,6 @@ struct FileMerger<'a> {
     reader: Reader,
     format: Format,
     limits: Limits,
-}
-
-/// Returns the format of a file whose rows can be merged.
-pub(crate) fn find_row_format(path: &str, content_type: &str) -> Option<Format> {
-    match Kind::of(path, content_type) {
-        Kind::Csv => Some(Format::Csv(CsvOptions::default())),
-        Kind::JsonLines => Some(Format::JsonLines(CsvOptions::default())),
-        _ => None,
-    }
 }
 
 /// Merges the rows of a file. Errors are those of the server, of its limits and of the store.
