@@ -83,6 +83,14 @@ pub(crate) async fn compare(request: &DiffRows, versions: Versions, seed: u64) -
     Ok(diff)
 }
 
+/// Returns the folder of the Delta table whose log has this file.
+pub(crate) fn table_of_log(file: &str) -> Option<&str> {
+    match file.starts_with("_delta_log/") {
+        true => Some(""),
+        false => file.split_once("/_delta_log/").map(|(table, _)| table),
+    }
+}
+
 /// Describes the version with this index for the engine.
 fn rows_of(request: &DiffRows, versions: &Versions, id: usize) -> Result<RowSet, Failure> {
     let Some(file) = &versions.files[id] else { return Ok(RowSet::default()) };

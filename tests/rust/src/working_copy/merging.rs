@@ -141,6 +141,19 @@ async fn changes_that_the_branch_has_already_leave_nothing_to_commit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_in_a_delta_log_is_not_merged_by_rows() {
+    let path = "t/_delta_log/labels.csv";
+    let user = User::with(&[(path, &table("aaa"))]).await;
+    let folder = user.cloned("folder").await;
+    fs::write(folder.join(path), table("baa")).unwrap();
+    user.publish(&[(path, &table("aca"))]).await;
+    let (work, key) = (Labelling { user, folder }, format!("{path}=id"));
+    work.run("pull", &["--key", key.as_str()]).await.refused("nothing was done");
+    work.run("pull", &["--key", key.as_str(), "--force"]).await.done();
+    assert_eq!(fs::read_to_string(work.folder.join(path)).unwrap(), table("aca"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn conflicts_change_nothing_until_each_is_decided() {
     let work = Labelling::new("bbb").await;
     work.user.publish(&[(FILE, &table("cca")), ("other", "1")]).await;

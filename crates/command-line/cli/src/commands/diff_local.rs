@@ -13,7 +13,7 @@ use super::working::{few, note_unfit};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::local_rows::{self, Versions};
+use crate::local_rows::{self, Versions, table_of_log};
 use crate::session::Session;
 use crate::spinner::Spinner;
 use crate::text::{Plain, Size};
@@ -132,14 +132,6 @@ impl LocalDiff {
             (false, true) => Exit::Faulty,
             (false, false) => Exit::Done,
         })
-    }
-}
-
-/// Returns the folder of the Delta table whose log has this file.
-fn table_of_log(file: &str) -> Option<&str> {
-    match file.starts_with("_delta_log/") {
-        true => Some(""),
-        false => file.split_once("/_delta_log/").map(|(table, _)| table),
     }
 }
 

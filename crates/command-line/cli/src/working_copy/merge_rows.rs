@@ -14,6 +14,7 @@ use futures::future::join_all;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::local_merge::{LocalMerge, LocalMergeResult};
+use crate::local_rows::table_of_log;
 use crate::spinner::Spinner;
 use crate::text::Plain;
 use crate::transfer::{Meter, TransferError};
@@ -136,6 +137,10 @@ impl WorkingCopy {
         let mut candidates = Vec::new();
         for (path, stamp, version) in edited {
             let object = format!("{}{path}", goal.source.prefix);
+            // As on the server, a Delta log is no data, whatever the keys match.
+            if table_of_log(&object).is_some() {
+                continue;
+            }
             let named = of_repository.keys.columns_of(&object);
             let key = decisions.keys.columns_of(&object).or(named.filter(|_| of_repository.are_asked_for));
             let key = key.map(<[String]>::to_vec).ok_or(if named.is_some() { NOT_ASKED_FOR } else { NO_KEY });
