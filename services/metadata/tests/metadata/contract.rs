@@ -56,6 +56,10 @@ impl Contract {
     pub(super) fn encode(&self, name: &str, fill: &mut Fill<'_>) -> Vec<u8> {
         let mut encoded = Vec::new();
         for field in self.messages.get(name).iter().flat_map(|message| &message.field) {
+            // These exclude `side`, so a request with all three would be refused before anything is checked.
+            if name == ".braid.v1.ConflictChoice" && ["row", "row_side"].contains(&field.name()) {
+                continue;
+            }
             for _ in 0..fill(name, field, &mut encoded) {
                 bytes::encode(
                     field.number().unsigned_abs(),
