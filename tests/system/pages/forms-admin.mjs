@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const allowing = (action) => JSON.stringify({ statement: [{ effect: 'allow', action: [action], resource: '*' }] });
 const frozen = (name) => `checks: [{name: ${name}, branches: [main], type: frozen}]`;
@@ -38,6 +39,14 @@ const SECRET = 'secret set ID KEY --file < value';
 const ROLE = 'grant reader --user ID --repo *';
 const [SETTINGS, USER_PAGE, GROUP_PAGE, POLICY_PAGE] = ['r/ID/settings', 'user?name=ID', 'group?name=ID', 'policy?name=ID'];
 const ONLY_CREATES = 'It only creates, and a name that exists is refused.';
+
+/** A worker joins after its server is ready. */
+async function awaitWorker(context) {
+  for (let tries = 0; !prints('admin workers', /active/)(context); tries++) {
+    if (tries === 300) throw new Error('no worker has joined');
+    await sleep(200);
+  }
+}
 
 /** Gives the user a session, by signing in over REST. */
 async function signIn({ server, id }) {
@@ -262,6 +271,7 @@ export default [
   {
     route: 'workers', name: 'Drain and Resume',
     servers: ['up', '--all-roles'],
+    prepare: awaitWorker,
     open: open('workers', {}, 'Drain', 'Resume'),
     stateless: 'Each button names the state that it sets, and the other one undoes it.',
   },
