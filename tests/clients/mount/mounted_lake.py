@@ -86,12 +86,15 @@ class Lake:
         process.wait_for("shows commit")
         self.mounting = process.child
         self.mount_log = process.log
+        watchdog = int(shell(f"cat /proc/{process.child.pid}/task/*/children", "/"))
         try:
             yield folder
         finally:
             if self.mounting.poll() is None:
                 self.run("umount", folder)
                 assert self.mounting.wait(60) == 0
+            # A late watchdog would remove the dead mount that the next test leaves at this folder.
+            eventually(lambda: not os.path.exists(f"/proc/{watchdog}/exe"))
 
 
 def commit_large_files(lake, repository, mebibytes):
