@@ -106,7 +106,10 @@ def test_put_of_the_file_system(lake, fs, branch, folder):
 @exercises("fs.pipe", "fs.pipe_file", "fs.start_transaction", "fs.end_transaction")
 def test_pipe_in_a_transaction(lake, fs, branch):
     fs.start_transaction()
-    fs.pipe({f"lake/{branch}/{DATA}{name}": data for name, data in files_of("old", SERIAL).items()})
+    files = [(f"lake/{branch}/{DATA}{name}", data) for name, data in files_of("old", SERIAL).items()]
+    fs.pipe(dict(files[::2]))
+    for path, data in files[1::2]:
+        fs.pipe_file(path, data)
     lake.pause()
     fs.end_transaction()
     assert_same(lake.find_checksums("lake", branch), checksums_of("old", count=SERIAL))

@@ -176,6 +176,14 @@ def test_diff_in_python(lake, repository):
     assert_same([(change.path, change.conflict) for change in changes], [(path, True) for path in PATHS])
 
 
+@exercises("Branch.conflicts", "PullRequest.conflicts")
+def test_conflicts_in_python(lake, repository):
+    branch = lake.create_branch("gone")
+    pull = lake.grpc.call("CreatePullRequest", title="Replace", source=lake.create_branch("new"), destination=branch)
+    assert_same([conflict.path for conflict in repository.branch(branch).conflicts("new")], PATHS)
+    assert_same([conflict.path for conflict in repository.pull_request(pull.number).conflicts()], PATHS)
+
+
 @exercises("Branch.changes")
 def test_changes(lake, repository, wide):
     assert_same([change.path for change in lake.iterate_slowly(repository.branch("wide").changes())], wide)

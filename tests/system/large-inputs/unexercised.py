@@ -80,7 +80,7 @@ UNEXERCISED = {
             read_text rename stat tail tree upload write_bytes write_text""",
     },
     "It starts a server.": {
-        "braid": "coordinator demo dev-s3 gateway metadata store up worker",
+        "braid": "coordinator csi demo dev-s3 gateway metadata store up worker",
     },
     "Each erasure reads the whole repository, so pages of them would take minutes. It pages as `job list` does.": {
         "braid erase": "list",
