@@ -8,6 +8,7 @@ import json
 import re
 import subprocess
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from pathlib import Path
@@ -71,13 +72,13 @@ def by_braid(cluster: Cluster, server: Server, key: Key) -> list[float]:
     return answer_in(json.loads(ended.stdout))
 
 
-def memory_of_diff(cluster: Cluster, server: Server, key: Key) -> int:
-    """Sampling takes processor time, so this run is not timed."""
+def watch_memory(pid: int, work: Callable[[], object]) -> int:
+    """Returns the peak of a process and its children while the work lasts. Sampling takes processor time."""
     with ThreadPoolExecutor(1) as pool:
-        diff, peak = pool.submit(by_braid, cluster, server, key), 0
-        while wait([diff], timeout=0.01).not_done:
-            peak = max(peak, peak_bytes(server.child.pid))
-        diff.result()
+        task, peak = pool.submit(work), 0
+        while wait([task], timeout=0.01).not_done:
+            peak = max(peak, peak_bytes(pid))
+        task.result()
     return peak
 
 
@@ -96,7 +97,7 @@ def measure(cluster: Cluster, rows: int) -> float:
 
     name, ours, theirs = f"row_diff.{rows}", [], []
     figure(f"{name}.file", before.stat().st_size / MIB, "MiB")
-    figure(f"{name}.memory", memory_of_diff(cluster, server, key) / MIB, "MiB")
+    figure(f"{name}.memory", watch_memory(server.child.pid, lambda: by_braid(cluster, server, key)) / MIB, "MiB")
     for _ in range(int(setting("RUNS", 3))):
         began = time.monotonic()
         found = by_braid(cluster, server, key)

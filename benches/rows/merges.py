@@ -9,14 +9,12 @@ import filecmp
 import subprocess
 import sys
 import time
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from statistics import median
 
 import duckdb
 from harness import MIB, Cluster, Failure, Key, Server, figure, program, run, setting
-from main import peak_bytes
+from main import peak_bytes, watch_memory
 
 PATH = "labels.csv"
 
@@ -51,16 +49,6 @@ def merge_in_braid(cluster: Cluster, server: Server, key: Key, number: int) -> f
     branches = [f"braid://lake/source{number}", f"destination{number}"]
     cluster.command(server, key, "merge", *branches, "--key", f"{PATH}=id")
     return time.monotonic() - began
-
-
-def watch_memory(pid: int, work: Callable[[], object]) -> int:
-    """Returns the peak of a process and its children while the work lasts."""
-    with ThreadPoolExecutor(1) as pool:
-        task, peak = pool.submit(work), 0
-        while wait([task], timeout=0.02).not_done:
-            peak = max(peak, peak_bytes(pid))
-        task.result()
-    return peak
 
 
 def start_git(folder: Path) -> subprocess.Popen[bytes]:
