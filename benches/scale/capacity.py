@@ -1,4 +1,4 @@
-"""Computes the tables of docs/internals/resources.md, which states the assumptions below."""
+"""Computes the capacity plan of the report. docs/internals/resources.md describes its method and assumptions."""
 
 import math
 
@@ -11,7 +11,7 @@ WRITE_RATE = RATE * 528 / 10_002
 NODE_CORES, NODE_BUSY = 8, 0.7
 STORE_CORES, STORE_READS, STORE_WRITES, REPLICAS = 16, 100_000, 10_000, 3
 DOLLARS_PER_CORE_MONTH = 0.04 * 730
-# From "One server" in docs/reference/benchmarks.md.
+# Assumed for one repository's feed.
 FEED_EVENTS_PER_SECOND = 40_000
 
 # The parts whose largest cluster gives an estimate.
