@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{Context, FollowedEvents};
-use braid_types::{ConsumerName, Event, EventFilter, EventKind, Position, Result, WatchFrom};
+use braid_types::{Code, ConsumerName, Event, EventFilter, EventKind, Position, Result, WatchFrom};
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use tokio::sync::watch::Receiver;
@@ -40,7 +40,7 @@ pub struct WatchRequest {
 /// snapshot.
 ///
 /// # Errors
-/// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention, or were lost in
+/// [`Code::SnapshotExpired`] if events are past their retention, or were lost in
 /// a restore.
 #[boxed]
 pub(crate) async fn watch_events(
@@ -128,7 +128,22 @@ struct Reader {
 }
 
 impl Reader {
+    /// A client that stops reading can suspend a page in the middle of a read, for longer than its snapshot lives. So
+    /// such a page is begun again. Details come from immutable trees, which need no snapshot.
     async fn next_page(&mut self) -> Result<Option<Vec<Event>>> {
+        let start = self.details.is_none().then(|| self.position.clone());
+        match (self.read_page().await, start) {
+            (Err(error), Some(start)) if error.code() == Code::SnapshotExpired => {
+                self.position = start;
+                self.stored.clear();
+                self.details = None;
+                self.read_page().await
+            }
+            (page, _) => page,
+        }
+    }
+
+    async fn read_page(&mut self) -> Result<Option<Vec<Event>>> {
         let mut page = Vec::new();
         if self.details.is_none() {
             if matches!(self.end, End::At(end) if self.position.offset >= end) {

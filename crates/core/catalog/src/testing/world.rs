@@ -48,6 +48,8 @@ pub struct World {
     pub lineage: Arc<AtomicU32>,
     /// Number of upcoming commits that are applied but lose their response.
     pub lost_replies: Arc<AtomicU64>,
+    /// Counts down with each read. At the last one, the process pauses until its snapshots have expired.
+    pub reads_until_pause: Arc<AtomicI64>,
     pub delay: Arc<Mutex<Delay>>,
     pub seed: Arc<AtomicU64>,
     /// The catalogs' threshold for a small directory.
@@ -181,6 +183,7 @@ impl World {
             confirms: Arc::new(AtomicBool::new(true)),
             lineage: Arc::default(),
             lost_replies: Arc::default(),
+            reads_until_pause: Arc::default(),
             delay: Arc::default(),
             seed: Arc::new(AtomicU64::new(1)),
             small_directory: Settings::default().small_directory,
@@ -325,11 +328,18 @@ impl World {
 
     pub fn get(&self) -> Result<(), KvError> {
         self.counters.gets.fetch_add(1, Ordering::Relaxed);
-        self.burn()
+        self.read()
     }
 
     pub fn scan(&self) -> Result<(), KvError> {
         self.counters.scans.fetch_add(1, Ordering::Relaxed);
+        self.read()
+    }
+
+    fn read(&self) -> Result<(), KvError> {
+        if self.reads_until_pause.fetch_sub(1, Ordering::SeqCst) == 1 {
+            self.clock.advance(2 * self.kv.max_snapshot_age());
+        }
         self.burn()
     }
 

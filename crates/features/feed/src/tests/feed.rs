@@ -1,12 +1,15 @@
 //! The change feed: its events and their order.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_catalog::testing::lake::{Lake, prefix};
 use braid_types::{Code, Event, EventFilter, Position, ResetScope, WatchFrom};
+use futures::TryStreamExt;
 
 use crate::testing::feed::{LakeWithFeed, after, merged};
+use crate::watch::WatchRequest;
 
 pub(crate) fn told(events: &[Event]) -> Vec<String> {
     events
@@ -43,6 +46,22 @@ async fn a_watch_goes_on_after_any_event_and_filters_by_ref_and_prefix() {
     }
     let filter = EventFilter { refs: vec!["main".into()], prefix: prefix("b/"), list_branches: false };
     assert_eq!(lake.try_events(WatchFrom::Earliest, filter).await.unwrap(), [all[6].clone(), all[8].clone()]);
+}
+
+#[tokio::test]
+async fn a_watch_that_is_suspended_at_any_read_outlives_its_snapshot() {
+    let lake = merged().await;
+    let all = lake.events().await;
+    for reads in 1.. {
+        let request = WatchRequest { from: WatchFrom::Earliest, until_now: true, ..WatchRequest::default() };
+        let watch = lake.watch(request).await.unwrap();
+        lake.world.reads_until_pause.store(reads, Ordering::SeqCst);
+        assert_eq!(watch.try_collect::<Vec<_>>().await.unwrap(), all, "read {reads}");
+        if lake.world.reads_until_pause.load(Ordering::SeqCst) > 0 {
+            assert!(reads > 2);
+            break;
+        }
+    }
 }
 
 #[tokio::test]
