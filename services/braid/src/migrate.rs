@@ -36,7 +36,7 @@ const KEY_SECRET: &str = "LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY";
 
 /// Unlike a read-only database or role, the triggers leave Braid alone if it shares them, and let lakeFS start. They let it write the rows
 /// of its tasks for dumps, and its heartbeat. Only a partition with uncommitted objects has a colon in its name.
-const HOW_TO_STOP: &str = "Stop lakeFS's writes now, but keep its server running:
+const HOW_TO_STOP: &str = "When you are ready to switch, stop lakeFS's writes, but keep its server running:
   1. Stop its garbage collection job.
   2. On PostgreSQL, run this in lakeFS's database; `drop function frozen cascade` undoes it. On another database, stop all writers.
        create function frozen() returns trigger language plpgsql as 'begin raise read_only_sql_transaction; end';
@@ -251,8 +251,8 @@ impl Migrate {
                 return Ok(Some("rehearsal"));
             }
             eprintln!(
-                "The first pass is done, and Braid has a read-only copy of each repository. To try your jobs on them first, run this \
-                 command with --rehearse.\n\n{HOW_TO_STOP}\n"
+                "The first pass is done, and Braid has a read-only copy of each repository. lakeFS can go on serving. To try your jobs \
+                 on the copies first, run this command with --rehearse.\n\n{HOW_TO_STOP}\n"
             );
             if self.first_pass {
                 eprintln!("Then run this command again, with --last-pass in place of --first-pass.");

@@ -171,7 +171,7 @@ def test_the_plan_refuses_all_that_a_pass_does_and_the_other_repositories_are_co
         assert_all_are_named(switch.refused("--dry-run").split("What is refused:")[1])
     said = switch.refused("--first-pass", "--yes")
     assert_all_are_named(said.split("error:")[1])
-    assert "good: copied" in said and "Stop lakeFS's writes" not in said
+    assert "good: copied" in said and "stop lakeFS's writes" not in said
 
     del causes["bare"]
     assert_all_are_named(switch.refused("--last-pass", "--yes", "--skip", "bare").split("error:")[1])

@@ -122,7 +122,11 @@ impl Restore {
         let Erasable { occupant, contents } = store.inspect().await?;
         let restore = begin(bootstrap, &*raw.kv, &occupant, source).await?;
         if contents != StoreContents::Nothing {
-            eprintln!("Erasing the installation in {place}.");
+            if self.replace {
+                eprintln!("Erasing the installation in {place}.");
+            } else {
+                eprintln!("A server has already started on {place}. Replacing its empty installation.");
+            }
             if raw.kv.is_remote() {
                 // Nodes that still run must stop before they can see the backup's rows.
                 tokio::time::sleep(LEASES_END).await;
