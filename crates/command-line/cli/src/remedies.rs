@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use braid_client::{DiffEntry, ListConflicts, MergeStrategy, RowConflicts};
-use braid_preview::Kind;
+use braid_preview::api::find_row_format;
 use braid_tables::TableName;
 use braid_tables::delta::LogFile;
 use braid_types::{Error, RowKeys};
@@ -64,7 +64,7 @@ impl Remedies {
         let (path, Some(object)) = (entry.path.as_str(), &entry.right) else { return };
         if TableName::of_path(path).is_some() || LogFile::at(path).is_some() {
             self.keeping.extend(may_combine.then_some(Remedy::Combine));
-        } else if matches!(Kind::of(path, &object.entry.content_type), Kind::Csv | Kind::JsonLines) {
+        } else if find_row_format(path, &object.entry.content_type).is_some() {
             self.keeping.insert(Remedy::Key);
         }
     }
