@@ -4,6 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::{Code, Error, IdentityHasher, Time, limits};
 
+/// Metadata key for the modification time of an uploaded file, in Unix seconds. lakeFS's tools use the same
+/// key.
+pub const MODIFIED_KEY: &str = "::lakefs::client-mtime";
+
 /// Interpretation of an entry's physical address. The numbers are those of lakeFS's committed format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AddressType {

@@ -66,7 +66,7 @@ pub use data_format::DataFormat;
 pub use deletions::Deletions;
 pub use diff::{DiffMode, PrefixChanges};
 pub use duration::{TimeTaken, parse_duration, parse_duration_in};
-pub use entry::{AddressType, ChecksumSource, Entry, check_metadata};
+pub use entry::{AddressType, ChecksumSource, Entry, MODIFIED_KEY, check_metadata};
 pub use error::{Code, Error, GrpcStatus, Result};
 pub use event::{Event, EventKind};
 pub use file_path::{FilePath, RenameMode};

@@ -46,7 +46,7 @@ pub(crate) use parallel::Parallel;
 pub(crate) use present::{Skip, unchanged};
 pub(crate) use report::{Outcome, Tally, next_after_flush};
 pub(crate) use send::{Sending, send_all, send_files};
-pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};
+pub(crate) use send_one::{Attributes, send_one};
 pub(crate) use surplus::{has_no_files, object_paths, surplus_files, surplus_objects};
 pub(crate) use target::{Partial, Target};
 pub(crate) use transferred::Transferred;

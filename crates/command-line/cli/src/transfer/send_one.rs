@@ -3,13 +3,9 @@
 use std::collections::BTreeMap;
 
 use braid_client::{Body, IN_PARTS_ABOVE, Link, Object, Upload, UploadOptions, UploadTarget};
-use braid_types::{ObjectPath, content_type};
+use braid_types::{MODIFIED_KEY, ObjectPath, content_type};
 
 use crate::transfer::{Sending, TransferError};
-
-/// Metadata key for the modification time of an uploaded file, in Unix seconds. lakeFS's tools use the same
-/// key.
-pub(crate) const MODIFIED_KEY: &str = "::lakefs::client-mtime";
 
 /// What describes an object besides its data.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::path::PathBuf;
 
-use braid_types::{Entry, content_type};
+use braid_types::{Entry, MODIFIED_KEY, content_type};
 
 use crate::failure::Failure;
-use crate::transfer::{Attributes, MODIFIED_KEY, SYMLINK_KEY, file_name};
+use crate::transfer::{Attributes, SYMLINK_KEY, file_name};
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::checksum_lookup::ChecksumLookup;
 use crate::working_copy::erased::refuse_renamed;

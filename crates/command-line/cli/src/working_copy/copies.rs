@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 
 use braid_client::{Body, Copy, Link, ObjectMetadata, Operation, PrepareCopy};
-use braid_types::{BranchName, Error, ObjectPath, Reason, check_downloadable, content_type};
+use braid_types::{BranchName, Error, MODIFIED_KEY, ObjectPath, Reason, check_downloadable, content_type};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{MODIFIED_KEY, Meter, Outcome, Parallel, Tally};
+use crate::transfer::{Meter, Outcome, Parallel, Tally};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::attributes::Carried;
 use crate::working_copy::changes::Changes;

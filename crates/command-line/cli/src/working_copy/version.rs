@@ -1,9 +1,9 @@
 //! The version of a path in a commit.
 
 use braid_types::erasure::Tombstone;
-use braid_types::{Entry, IdentityHasher};
+use braid_types::{Entry, IdentityHasher, MODIFIED_KEY};
 
-use crate::transfer::{MODIFIED_KEY, is_symlink};
+use crate::transfer::is_symlink;
 
 /// The version of a path in a commit, limited to the properties that a file can have.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,8 +9,8 @@ use std::time::Duration;
 use braid_policy::{Action, PathFilter};
 use braid_tree::{Side, Strategy};
 use braid_types::{
-    COMBINED_KEY, Code, CommitId, DiffMode, Entry, PathPattern, ROW_KEYS_KEY, Result, RowConflicts,
-    TABLES_KEY,
+    COMBINED_KEY, Code, CommitId, DiffMode, Entry, MODIFIED_KEY, PathPattern, ROW_KEYS_KEY, Result,
+    RowConflicts, TABLES_KEY,
 };
 
 use self::cell_store::{CellStore, LARGE};
@@ -311,6 +311,14 @@ async fn content_types_and_attributes_are_merged_too() {
     edits.merge(&MergeRequest { choices: choose_row(&[], Side::Source), ..request }).await.unwrap();
     let expected = with("b-c", "text/csv", &[("by", "theirs"), ("checked", "yes")]);
     assert_eq!(edits.stat("main").await.identity(), expected.identity());
+}
+
+#[tokio::test]
+async fn different_times_of_modification_are_no_conflict() {
+    let at = |content, seconds| Entry { metadata: build_map(&[(MODIFIED_KEY, seconds)]), ..entry(content) };
+    let edits = Edits::of_entries(FILE, [at("a-a", "1"), at("b-a", "2"), at("a-c", "3")]).await;
+    edits.merge(&edits.build_request(&[KEYS])).await.unwrap();
+    assert_eq!(edits.stat("main").await.identity(), entry("b-c").identity());
 }
 
 #[tokio::test]

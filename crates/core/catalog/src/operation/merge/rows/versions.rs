@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_tree::{Conflict, Record, Side, lookup};
-use braid_types::{Code, CommitId, Entry, Result, check_metadata, merge_attributes_preferring_left};
+use braid_types::{
+    Code, CommitId, Entry, MODIFIED_KEY, Result, check_metadata, merge_attributes_preferring_left,
+};
 
 use crate::guards::packed::find_fork;
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, is_disputed};
@@ -35,6 +37,13 @@ fn has_same_bytes(one: &Entry, other: &Entry) -> bool {
     !one.checksum.is_empty() && (one.size, &one.checksum) == (other.size, &other.checksum)
 }
 
+/// Returns an entry's attributes without its time of modification.
+fn copy_attributes(entry: &Entry) -> BTreeMap<String, String> {
+    let mut attributes = entry.metadata.clone();
+    attributes.remove(MODIFIED_KEY);
+    attributes
+}
+
 impl FileVersions {
     /// Returns the side that has all changes of the data, if the entries show that there is one.
     pub(super) fn find_leading_side(&self) -> Option<Side> {
@@ -58,8 +67,15 @@ impl FileVersions {
             BaseVersion::Merged(versions) => versions.merge_properties(winner),
         };
         let (first, second) = (self.get_side(winner), self.get_side(winner.other()));
-        let (attributes, has_conflict) =
-            merge_attributes_preferring_left(&base.attributes, &first.metadata, &second.metadata);
+        let (mut attributes, has_conflict) = merge_attributes_preferring_left(
+            &base.attributes,
+            &copy_attributes(first),
+            &copy_attributes(second),
+        );
+        // Each upload has its own time of modification, which describes only its data.
+        let modified =
+            self.find_leading_side().and_then(|side| self.get_side(side).metadata.get(MODIFIED_KEY));
+        attributes.extend(modified.map(|seconds| (MODIFIED_KEY.to_owned(), seconds.clone())));
         let changed = if first.content_type == base.content_type { second } else { first };
         let is_type_disputed = ![&base.content_type, &changed.content_type].contains(&&second.content_type);
         MergedProperties {
