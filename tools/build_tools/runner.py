@@ -53,14 +53,15 @@ class _Running:
 class Run:
     """A cached run skips what has ever passed with the same inputs. A full run skips only what has passed in a full
     run that was interrupted or failed. No suite starts that is expected to end more than `seconds` from now,
-    and one that still runs `grace_seconds` after that is stopped. Neither limit applies to those that are `required`.
+    and one that still runs `grace_seconds` after that is stopped. A `required` suite has `overtime_seconds` more, and
+    one that runs `always` has no limit.
 
     A limited run costs what has changed. So it does not take up what an earlier one left out, until that suite's inputs
-    change again."""
+    change again, unless it is required."""
 
-    def __init__(self, cached: bool, seconds: float, grace_seconds: float) -> None:
+    def __init__(self, cached: bool, seconds: float, grace_seconds: float, overtime_seconds: float) -> None:
         self.cached, self.deadline = cached, time.monotonic() + seconds
-        self.stop_time = self.deadline + grace_seconds
+        self.grace_seconds, self.overtime_seconds = grace_seconds, overtime_seconds
         self.running: list[_Running] = []
         self.results: list[str] = []
         self.failed: list[Suite] = []
@@ -93,15 +94,16 @@ class Run:
 
     def _start(self, suite: Suite) -> None:
         inputs = fingerprint(suite)
+        was_left_out = not suite.required and (LEFT_OUT / suite.name / inputs).exists()
         if self.cached and not suite.always and (PASSED / suite.name / inputs).exists():
             self._report(suite, "skipped: it has passed with the same inputs")
         elif not self.cached and (PASSED_IN_FULL_RUN / suite.name / inputs).exists():
             self._report(suite, "skipped: it has passed earlier in this full run")
         elif blocker := next((failed for failed in self.failed if failed.required), None):
             self._leave_out(suite, f"{blocker.name} has failed")
-        elif self.cached and self.deadline < math.inf and (LEFT_OUT / suite.name / inputs).exists():
+        elif self.cached and self.deadline < math.inf and was_left_out:
             self._leave_out(suite, "it did not fit earlier, and its inputs have not changed since")
-        elif not suite.required and time.monotonic() + suite.seconds > self.deadline:
+        elif suite.seconds > self._count_seconds_left(suite):
             _record(LEFT_OUT / suite.name / inputs, True)
             self._leave_out(suite, f"it may take {suite.seconds} s, which is more than the time left")
         else:
@@ -114,11 +116,15 @@ class Run:
             for ended in [running for running in self.running if running.process.poll() is not None]:
                 self.running.remove(ended)
                 self._finish(ended)
-            if time.monotonic() > self.stop_time:
-                self._stop_late_suites()
+            self._stop_late_suites()
+
+    def _count_seconds_left(self, suite: Suite) -> float:
+        if suite.always:
+            return math.inf
+        return self.deadline + (self.overtime_seconds if suite.required else 0) - time.monotonic()
 
     def _stop_late_suites(self) -> None:
-        for late in [running for running in self.running if not running.suite.required]:
+        for late in [each for each in self.running if self._count_seconds_left(each.suite) < -self.grace_seconds]:
             late.stop()
             self.running.remove(late)
             _record(LEFT_OUT / late.suite.name / late.inputs, True)

@@ -49,10 +49,22 @@ class RunnerTest(ProjectTest):
         self.write("data/file", "2")
         self.assert_runs("base data", "--cached", "--minutes", "55")
 
-    def test_a_required_suite_is_skipped_like_others_but_never_left_out(self):
+    def test_a_required_suite_is_skipped_like_others_but_gets_more_time(self):
         self.write("tests/suites.ini", (self.checkout / "tests/suites.ini").read_text() + "required = yes\n")
         self.assert_runs("base data code", "--cached", "--minutes", "9")
         self.assert_runs("base", "--cached", "--minutes", "9")
+
+    def test_a_required_suite_that_does_not_fit_into_the_overtime_runs_next_time(self):
+        self.write("tests/suites.ini", (self.checkout / "tests/suites.ini").read_text() + "required = yes\n")
+        output = self.assert_runs("base code", "--cached", "--minutes=5", "--overtime-minutes=4")
+        self.assertIn("Left out: data", output)
+        self.assert_runs("base data", "--cached", "--minutes=5", "--overtime-minutes=6")
+
+    def test_a_required_suite_is_stopped_after_the_overtime(self):
+        self.write("tests/suites.ini", (self.checkout / "tests/suites.ini").read_text() + "required = yes\n")
+        self.behave("data", "sleep 200")
+        output, _ = self.tool("suites", "all", "--cached", "--minutes=5", "--grace-minutes=-30")
+        self.assertRegex(output, r"base +passed.*\ndata +LEFT OUT: it was stopped")
 
     def test_a_suite_that_was_left_out_and_then_failed_runs_until_it_passes(self):
         self.assert_runs("base code", "--cached", "--minutes", "9")
