@@ -9,6 +9,9 @@ short_jvm=-XX:TieredStopAtLevel=1
 
 java_release=25
 
+# Maven stays on the machine's JDK, which trusts the certificate of a company's proxy or mirror. An installed one does not.
+maven_jdk=("JAVA_HOME=${JAVA_HOME:-}" "PATH=$PATH")
+
 # Makes Java 17 the JDK of this suite, for engines that cannot run on 25: Hadoop before 3.4.3 calls what Java 24 has disabled.
 use_java_17() {
   local package=openjdk=17.0.18
@@ -19,7 +22,9 @@ use_java_17() {
 }
 
 # maven ARGUMENT…: runs one Maven at a time, because its local repository is not safe for concurrent downloads.
-maven() { MAVEN_OPTS="$short_jvm ${MAVEN_OPTS:-}" flock "$envs/maven.lock" mvn --quiet --batch-mode "$@" >&2; }
+maven() {
+  flock "$envs/maven.lock" env "${maven_jdk[@]}" MAVEN_OPTS="$short_jvm ${MAVEN_OPTS:-}" mvn --quiet --batch-mode "$@" >&2
+}
 
 list_jars() { maven --file "$2" ${3:+"-P$3"} dependency:build-classpath "-Dmdep.outputFile=$1/list"; }
 
