@@ -38,7 +38,8 @@
     <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
-      <version>3.27.7</version>
+      <!-- The contract tests of Hadoop are compiled against this release, and call methods that later ones lack. -->
+      <version>3.12.2</version>
     </dependency>
     <dependency>
       <groupId>org.mockito</groupId>
