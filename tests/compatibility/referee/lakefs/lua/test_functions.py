@@ -45,6 +45,9 @@ def results(lake, cases):
 def agree(name, ours, theirs):
     if ours != theirs and ROUNDED.fullmatch(name):
         return math.isclose(float(ours[1:]), float(theirs[1:]), rel_tol=1e-12)
+    if name == "encoding/json.marshal":
+        # A byte that is not UTF-8 becomes U+FFFD, which a lakeFS built with Go 1.27 no longer escapes.
+        ours, theirs = (result.replace(r"\\ufffd", r"\xef\xbf\xbd") for result in (ours, theirs))
     return ours == theirs
 
 
