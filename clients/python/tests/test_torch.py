@@ -5,6 +5,7 @@ import multiprocessing
 import os
 import signal
 from itertools import chain, islice
+from operator import attrgetter
 
 import lightning
 import pytest
@@ -175,7 +176,7 @@ def test_a_plain_loader_with_workers_has_no_state(small):
 
 
 def test_samplers_share_an_indexed_data_set(small):
-    dataset = braid.IndexedDataset(small, transform=lambda sample: sample.path)
+    dataset = braid.IndexedDataset(small, transform=attrgetter("path"))
     loaders = [DataLoader(dataset, 4, sampler=DistributedSampler(dataset, 2, rank), num_workers=2) for rank in (0, 1)]
     assert sorted(chain(*chain(*loaders))) == FEW
 
