@@ -5,8 +5,8 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::extend::TABLE_ENTRIES;
 use braid_catalog::{
-    Catalog, ListRequest, Listing, LogRequest, PageRequest, SystemScope, get_repository, list_branches,
-    open_log, open_object_cursor,
+    Catalog, ListRequest, Listing, LogRequest, NameFilter, PageRequest, SystemScope, get_repository,
+    list_branches, open_log, open_object_cursor,
 };
 use braid_policy::{Action, PathFilter};
 use braid_service::Caller;
@@ -93,7 +93,7 @@ impl<'a> Covered<'a> {
 
 #[boxed]
 impl Covered<'_> {
-    /// Searches the default branch with its history, and the other branches as they are now.
+    /// Searches the default branch with its history, and the other branches, hidden ones too, as they are now.
     async fn find(&self) -> Result<bool> {
         let default = get_repository(self.catalog, self.repository).await?.default_branch;
         if self.find_on(&default).await? || self.find_in_history(&default).await? {
@@ -101,7 +101,8 @@ impl Covered<'_> {
         }
         let mut page = PageRequest::default();
         loop {
-            let branches = list_branches(self.catalog, self.repository, "", &page).await?;
+            let all = NameFilter { hidden: true, ..NameFilter::default() };
+            let branches = list_branches(self.catalog, self.repository, all, &page).await?;
             for branch in branches.items.iter().filter(|branch| branch.name != default) {
                 match self.find_on(&branch.name).await {
                     Ok(false) => {}
