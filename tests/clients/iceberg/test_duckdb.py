@@ -25,7 +25,7 @@ def test_a_transaction_changes_both_tables_or_neither(lake, duck):
 
     duck.sql("BEGIN; INSERT INTO lake.db.a VALUES (3); DELETE FROM lake.db.b WHERE n = 1")
     load(lake, name="db.b").overwrite(rows(4))
-    with pytest.raises(duckdb.Error, match="409|Conflict"):
+    with pytest.raises(duckdb.Error, match="conflicts with a concurrent commit"):
         duck.sql("COMMIT")
     assert [read(lake, name=name) for name in names] == [[1, 2], [4]]
 
