@@ -8,12 +8,16 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 use tracing::Span;
 
+use crate::testing::backend::Backend;
 use crate::testing::lake::*;
+use crate::testing::world::World;
 
 /// One merge reads its trees while it is planned, and several read theirs together before that.
 #[tokio::test(start_paused = true)]
 async fn slow_reads_of_trees_count_as_trees_and_not_as_the_queue() {
-    let (lake, log) = (Lake::new().await, SlowRequestLog::new(Some(Duration::MAX)));
+    // With a paused clock, a store behind a socket would time out at once.
+    let lake = Lake::over(World::on(Backend::Memory).await).await;
+    let log = SlowRequestLog::new(Some(Duration::MAX));
     let sides = lake.sides(3).await;
     lake.put("main", "moved", "1").await;
     lake.commit("main").await;
